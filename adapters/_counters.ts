@@ -5,7 +5,7 @@
  */
 import type { ReadOptions, WriteOptions } from "../cluster/mod.ts";
 import { misuse } from "../kit/pure/options.ts";
-import { AWAIT_PENDING_WRITES, HIT_LIMIT } from "../store/client/arguments.ts";
+import { AWAIT_PENDING_WRITES, HIT_LIMIT } from "../cluster/store/caller/arguments.ts";
 import type { AdapterOptions } from "./_options.ts";
 
 /** Options of every rate limiter. */

@@ -4,9 +4,9 @@
  * @module
  */
 import type { StoreEntry } from "../cluster/mod.ts";
-import { hasFeature } from "../coordination/core/features.ts";
+import { hasFeature } from "../cluster/coordination/core/features.ts";
 import { nodeCrypto } from "../kit/node_crypto.ts";
-import { AWAIT_PENDING_WRITES, IF_EXISTS } from "../store/client/arguments.ts";
+import { AWAIT_PENDING_WRITES, IF_EXISTS } from "../cluster/store/caller/arguments.ts";
 import type { AdapterHost } from "./_host.ts";
 import type { CacheOptions } from "./_options.ts";
 import { StoreCalls } from "./_store_calls.ts";

@@ -3,8 +3,8 @@ import { once } from "node:events";
 import { createServer, type RequestListener } from "node:http";
 import type { AddressInfo } from "node:net";
 import type { Cluster } from "../cluster/mod.ts";
-import { clusterOf, usageOf } from "../store/_harness.ts";
-import { storeNamespace } from "../store/core/keys.ts";
+import { clusterOf, usageOf } from "../cluster/store/_harness.ts";
+import { storeNamespace } from "../cluster/store/core/keys.ts";
 
 /** Keys that a request can bring. The long ones differ only at their ends, or straddle a limit. */
 export const ODD_KEYS: readonly string[] = [

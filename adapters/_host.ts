@@ -3,11 +3,11 @@
  *
  * @module
  */
-import type { ClusterClient } from "../client/client.ts";
-import { connectRetryOf } from "../client/connect_retry.ts";
-import { clientInternalsOf, type ConnectRetry } from "../client/internals.ts";
+import type { ClusterClient } from "../cluster/client/client.ts";
+import { connectRetryOf } from "../cluster/client/connect_retry.ts";
+import { clientInternalsOf, type ConnectRetry } from "../cluster/client/internals.ts";
 import type { Cluster } from "../cluster/cluster.ts";
-import { type HostInternals, internalsOf, ofThisRelease } from "../cluster/internals.ts";
+import { type HostInternals, internalsOf, ofThisRelease } from "../cluster/member/internals.ts";
 import { detached } from "../kit/context.ts";
 
 /**

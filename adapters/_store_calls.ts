@@ -5,21 +5,21 @@
  * @module
  */
 import process from "node:process";
-import type { ClientStore } from "../client/data/types.ts";
+import type { ClientStore } from "../cluster/client/data/types.ts";
 import type { Cluster, StoreOptions } from "../cluster/mod.ts";
-import { CALL_TIMEOUT_MS } from "../coordination/core/timing.ts";
-import { ClusterError } from "../coordination/errors.ts";
-import { levelOf } from "../coordination/protocol.ts";
+import { CALL_TIMEOUT_MS } from "../cluster/coordination/core/timing.ts";
+import { ClusterError } from "../cluster/coordination/errors.ts";
+import { levelOf } from "../cluster/coordination/protocol.ts";
 import { systemClock } from "../kit/clock.ts";
 import { detached } from "../kit/context.ts";
 import { LogThrottle } from "../kit/logger.ts";
 import { Queue } from "../kit/pure/queue.ts";
-import { FOR_ADAPTER } from "../store/client/arguments.ts";
+import { FOR_ADAPTER } from "../cluster/store/caller/arguments.ts";
 import { Deadlines } from "./_deadlines.ts";
 import { type AdapterHost, HostResolver, type ReadyHost } from "./_host.ts";
 import type { AdapterOptions } from "./_options.ts";
-import type { Caller, Engine } from "../coordination/engine.ts";
-import type { ServiceKey } from "../coordination/services.ts";
+import type { Caller, Engine } from "../cluster/coordination/engine.ts";
+import type { ServiceKey } from "../cluster/coordination/components.ts";
 
 const CUT_OFF_TIME: ServiceKey<() => number> = { name: "cut-off time" };
 

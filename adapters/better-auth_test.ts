@@ -2,7 +2,7 @@
 // The contract. `deno task tools:check better-auth` runs the library.
 import { assertEquals, assertRejects } from "@std/assert";
 import { describe, it } from "node:test";
-import { clusterOf, range } from "../store/_harness.ts";
+import { clusterOf, range } from "../cluster/store/_harness.ts";
 import { heldBytes, ODD_KEYS } from "./_harness.ts";
 import { secondaryStorage } from "./better-auth.ts";
 

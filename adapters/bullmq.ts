@@ -4,15 +4,19 @@
  * @module
  */
 import type { BackendFactory as LibraryFactory } from "bullmq";
-import { redeclareInProcess } from "../cluster/start/redeclarations.ts";
+import { redeclareInProcess } from "../cluster/member/handles/redeclarations.ts";
 import type { AdapterHost } from "./_host.ts";
-import { Backend } from "./bullmq/api/backend.ts";
-import { Channels } from "./bullmq/api/connection.ts";
-import { assertSupportedVersion } from "./bullmq/api/errors.ts";
-import { linkTo } from "./bullmq/api/link.ts";
+import { Backend } from "../cluster/services/bullmq/api/backend.ts";
+import { Channels } from "../cluster/services/bullmq/api/connection.ts";
+import { assertSupportedVersion } from "../cluster/services/bullmq/api/errors.ts";
+import { linkTo } from "../cluster/services/bullmq/api/link.ts";
 import { warnIgnored } from "../kit/ignored_options.ts";
 
-export { copyFromRedis, type CopyOptions, type CopyReport } from "./bullmq/api/copy.ts";
+export {
+  copyFromRedis,
+  type CopyOptions,
+  type CopyReport,
+} from "../cluster/services/bullmq/api/copy.ts";
 export type { AdapterHost };
 
 /** The same as {@link AdapterHost}. */

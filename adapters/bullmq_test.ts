@@ -2,14 +2,14 @@
 import { assert, assertEquals, assertMatch, assertRejects, assertThrows } from "@std/assert";
 import { once } from "node:events";
 import { describe, it } from "node:test";
-import { createClient } from "../client/mod.ts";
+import { createClient } from "../cluster/client/mod.ts";
 import { Cluster, ClusterError, gossip, raft } from "../cluster/mod.ts";
-import { assertRefused, clusterOf, MIB, range, usageOf } from "../store/_harness.ts";
+import { assertRefused, clusterOf, MIB, range, usageOf } from "../cluster/store/_harness.ts";
 import { freePorts } from "../tests/_free_ports.ts";
 import { needs } from "../tests/_needs.ts";
 import { eventually } from "../tests/support/program.ts";
 import { bullmqBackend } from "./bullmq.ts";
-import { leaderOf, on, take } from "./bullmq/_harness.ts";
+import { leaderOf, on, take } from "../cluster/services/bullmq/_harness.ts";
 
 const SLOW = { timeout: 120_000 };
 const secret = "a secret of this test";

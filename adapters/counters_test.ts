@@ -1,10 +1,10 @@
 // @ts-nocheck: test code
 import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { describe, it } from "node:test";
-import { createClient } from "../client/mod.ts";
+import { createClient } from "../cluster/client/mod.ts";
 import { Cluster, ClusterError } from "../cluster/mod.ts";
-import { clusterOf, MIB, range, usageOf } from "../store/_harness.ts";
-import { withDisks } from "../store/wal/_harness.ts";
+import { clusterOf, MIB, range, usageOf } from "../cluster/store/_harness.ts";
+import { withDisks } from "../cluster/store/wal/_harness.ts";
 import { needs } from "../tests/_needs.ts";
 import { throttlerStorage } from "./nestjs-throttler.ts";
 import { rateLimitStore } from "./rate-limit.ts";

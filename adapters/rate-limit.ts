@@ -4,7 +4,7 @@
  * @module
  */
 import type { StoreEntry, WriteOptions } from "../cluster/mod.ts";
-import { checkedTtlMs } from "../store/client/arguments.ts";
+import { checkedTtlMs } from "../cluster/store/caller/arguments.ts";
 import { CounterOptions, type LimiterOptions } from "./_counters.ts";
 import { storeKey } from "./_entries.ts";
 import type { AdapterHost } from "./_host.ts";

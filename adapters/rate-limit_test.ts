@@ -7,7 +7,7 @@ import { rateLimiter } from "hono-rate-limiter";
 import { describe, it } from "node:test";
 import { Machines } from "../cluster/acceptance/_harness.ts";
 import { Cluster } from "../cluster/mod.ts";
-import { range } from "../store/_harness.ts";
+import { range } from "../cluster/store/_harness.ts";
 import { needs } from "../tests/_needs.ts";
 import { fiveMembers, heldBytes, ODD_KEYS, serve } from "./_harness.ts";
 import { rateLimitStore } from "./rate-limit.ts";

@@ -3,7 +3,7 @@ import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { describe, it } from "node:test";
 import { RateLimiterMemory, RateLimiterRes, RateLimiterUnion } from "rate-limiter-flexible";
 import { ClusterError } from "../cluster/mod.ts";
-import { clusterOf, range } from "../store/_harness.ts";
+import { clusterOf, range } from "../cluster/store/_harness.ts";
 import { needs } from "../tests/_needs.ts";
 import { heldBytes, ODD_KEYS } from "./_harness.ts";
 import { flexibleLimiter } from "./rate-limiter-flexible.ts";

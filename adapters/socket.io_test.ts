@@ -5,7 +5,7 @@ import { after, before, describe, it } from "node:test";
 import { Server } from "socket.io";
 import { io as connect, type Socket } from "socket.io-client";
 import { Cluster, memory } from "../cluster/mod.ts";
-import { clusterOf, MIB, range } from "../store/_harness.ts";
+import { clusterOf, MIB, range } from "../cluster/store/_harness.ts";
 import { type Remote, startRemote } from "../tests/support/remote.ts";
 import { needs } from "../tests/_needs.ts";
 import type { functions } from "./_harness_socket.io.ts";

@@ -3,7 +3,7 @@ import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { Buffer } from "node:buffer";
 import { describe, it } from "node:test";
 import { createStorage, prefixStorage, restoreSnapshot, snapshot } from "unstorage";
-import { range } from "../store/_harness.ts";
+import { range } from "../cluster/store/_harness.ts";
 import { fiveMembers, heldBytes, ODD_KEYS } from "./_harness.ts";
 import { unstorageDriver } from "./unstorage.ts";
 

@@ -12,8 +12,8 @@
  * @module
  */
 import { parseArgs } from "node:util";
-import { placementOf } from "../adapters/bullmq/core/records.ts";
-import { startPostgres } from "../coordination/postgres/_harness.ts";
+import { placementOf } from "../cluster/services/bullmq/core/records.ts";
+import { startPostgres } from "../cluster/coordination/postgres/_harness.ts";
 import { median } from "../kit/pure/median.ts";
 import { RUNTIMES } from "../tasks/runtimes.ts";
 import { help, usage } from "../tasks/usage.ts";

@@ -7,7 +7,7 @@
  * @module
  */
 import { median } from "../kit/pure/median.ts";
-import { startEtcd } from "../coordination/etcd/client/_harness.ts";
+import { startEtcd } from "../cluster/coordination/etcd/client/_harness.ts";
 import { commandOf, goClient, type Moved, startMember } from "../tests/interop/grpc/processes.ts";
 import { rootFolder, type RuntimeName } from "../tasks/runtimes.ts";
 import { help, usage } from "../tasks/usage.ts";

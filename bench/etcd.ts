@@ -18,8 +18,8 @@ import {
   listenablePorts,
   startEtcd,
   type TestEtcd,
-} from "../coordination/etcd/client/_harness.ts";
-import { slowWrites } from "../coordination/etcd/client/_harness_slow.ts";
+} from "../cluster/coordination/etcd/client/_harness.ts";
+import { slowWrites } from "../cluster/coordination/etcd/client/_harness_slow.ts";
 import { packages, runtime, type RuntimeName } from "../tasks/runtimes.ts";
 import { help, integerFlag, parseOrExit } from "../tasks/usage.ts";
 import type { Report } from "./etcd/member.ts";

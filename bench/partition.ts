@@ -4,7 +4,7 @@
  * `node bench/partition.ts`. By the clock: `deno bench bench/partition_bench.ts`.
  */
 import process from "node:process";
-import { partitioner, plan } from "../coordination/placement/mod.ts";
+import { partitioner, plan } from "../cluster/coordination/placement/mod.ts";
 
 const ROUNDS = 8;
 

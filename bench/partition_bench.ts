@@ -1,5 +1,10 @@
 /** `deno bench bench/partition_bench.ts`: key partitioning and replica planning. */
-import { electLeaders, partitioner, plan, type ReplicaSet } from "../coordination/placement/mod.ts";
+import {
+  electLeaders,
+  partitioner,
+  plan,
+  type ReplicaSet,
+} from "../cluster/coordination/placement/mod.ts";
 import { benchKeys, benchPeers } from "./peers/workload.ts";
 
 const keys = benchKeys();

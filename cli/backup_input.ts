@@ -9,8 +9,8 @@ import { type FileHandle, open, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import process from "node:process";
-import { readBackup, type ReadChunk } from "../cluster/backup/format.ts";
-import { gunzipIfNeeded } from "../cluster/backup/gzip.ts";
+import { readBackup, type ReadChunk } from "../cluster/member/backup/format.ts";
+import { gunzipIfNeeded } from "../cluster/member/backup/gzip.ts";
 import { Failure } from "./failure.ts";
 import { releaseInput } from "./terminal.ts";
 

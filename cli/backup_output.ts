@@ -10,7 +10,7 @@ import { open, readlink, realpath, rename, stat } from "node:fs/promises";
 import { constants } from "node:os";
 import { basename, dirname, isAbsolute, join } from "node:path";
 import process from "node:process";
-import type { BackupProgress } from "../cluster/backup/types.ts";
+import type { BackupProgress } from "../cluster/member/backup/types.ts";
 import { errorCode } from "../kit/files/file_system.ts";
 import { nodeFileSystem } from "../kit/files/node_file_system.ts";
 import { wordOf } from "../kit/pure/words.ts";

@@ -8,7 +8,7 @@ import {
   OPERATOR_PROTOCOL,
   type OperatorMessage,
   type OperatorRequest,
-} from "../cluster/operator/protocol.ts";
+} from "../cluster/member/operator/protocol.ts";
 import { wordOf } from "../kit/pure/words.ts";
 import { timeout } from "../kit/scheduling/system_timeouts.ts";
 import { dialWithin } from "../transport/conn/dial_within.ts";

@@ -3,8 +3,8 @@
  *
  * @module
  */
-import type { Salvaged } from "../cluster/backup/salvage/salvage.ts";
-import { pathOf, type Source } from "../cluster/backup/salvage/sources.ts";
+import type { Salvaged } from "../cluster/member/backup/salvage/salvage.ts";
+import { pathOf, type Source } from "../cluster/member/backup/salvage/sources.ts";
 
 /** Some partitions of one folder. */
 interface FolderPartitions {

@@ -4,10 +4,10 @@ import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { describe, it } from "node:test";
 import { fileURLToPath } from "node:url";
-import { createClient } from "../client/mod.ts";
+import { createClient } from "../cluster/client/mod.ts";
 import { Cluster, ClusterError } from "../cluster/mod.ts";
-import { queue } from "../messaging/mod.ts";
-import { elect, objects, once } from "../objects/mod.ts";
+import { queue } from "../cluster/services/messaging.ts";
+import { elect, objects, once } from "../cluster/services/objects/mod.ts";
 import { needs } from "../tests/_needs.ts";
 import { exits } from "./_harness.ts";
 

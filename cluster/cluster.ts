@@ -12,30 +12,35 @@ import {
   type Partitioner,
   partitioner,
   type PartitionId,
-} from "../coordination/placement/mod.ts";
+} from "./coordination/placement/mod.ts";
 import type { Hono } from "../transport/http2.ts";
 import { awaitLeaders, drain, plannedMoves, rebalance, remove, transfer } from "./operations.ts";
-import type { BackupOptions } from "./backup/types.ts";
-import type { CloseOptions } from "./shutdown/request_drain.ts";
+import type { BackupOptions } from "./member/backup/types.ts";
+import type { CloseOptions } from "./member/shutdown/request_drain.ts";
 import type { ApiOptions } from "./http/limits.ts";
-import { assertConsensus, backendOf } from "../coordination/coordination.ts";
-import type { ClusterEventMap, Rebalance } from "./monitoring/event_map.ts";
-import type { ClusterHealth } from "./monitoring/health.ts";
+import { assertConsensus, backendOf } from "./coordination/coordination.ts";
+import type { ClusterEventMap, Rebalance } from "./member/monitoring/event_map.ts";
+import type { ClusterHealth } from "./member/monitoring/health.ts";
 import { assertJoinOptions, type JoinOptions, listenAndJoin } from "./join.ts";
-import type { Held } from "../coordination/leaderships.ts";
+import type { Held } from "./coordination/leaderships.ts";
 import { type ClusterOptions, loggerOf, resolveOptions } from "./options.ts";
-import { configOf, type MemberOptions, profileOf, unstartedMember } from "./resolved_options.ts";
+import {
+  configOf,
+  type MemberOptions,
+  profileOf,
+  unstartedMember,
+} from "./member/resolved_options.ts";
 import { memberOptions } from "./start/option_checks.ts";
 import { startStep } from "./start/start_step.ts";
 import { type Setting, settingOf } from "./setting.ts";
-import { STORE_METHODS, storeOf } from "../store/store.ts";
-import type { Store, StoreOptions } from "../store/types.ts";
-import { internalsOf } from "./internals.ts";
-import type { ClusterView, Member, Partition } from "../coordination/view.ts";
-import { Lifecycle } from "./lifecycle.ts";
+import { STORE_METHODS, storeOf } from "./store/store.ts";
+import type { Store, StoreOptions } from "./store/types.ts";
+import { internalsOf } from "./member/internals.ts";
+import type { ClusterView, Member, Partition } from "./coordination/view.ts";
+import { Lifecycle } from "./local_lifecycle.ts";
 import { assertRange } from "../kit/pure/arguments.ts";
-import { ADMIN } from "./admin_endpoint.ts";
-import { backupStream, progressOf, restoreStream } from "./backup/streams.ts";
+import { ADMIN } from "./member/admin_endpoint.ts";
+import { backupStream, progressOf, restoreStream } from "./member/backup/streams.ts";
 import {
   CREATE_LIFECYCLE,
   type CreateLifecycle,

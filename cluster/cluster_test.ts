@@ -2,8 +2,8 @@
 import { assert, assertEquals, assertLessOrEqual, assertRejects, assertThrows } from "@std/assert";
 import { describe, it } from "node:test";
 import { Cluster } from "./cluster.ts";
-import { ClusterError } from "../coordination/errors.ts";
-import { memory, type MemoryCoordination } from "../coordination/memory/memory.ts";
+import { ClusterError } from "./coordination/errors.ts";
+import { memory, type MemoryCoordination } from "./coordination/memory/memory.ts";
 import { md5 } from "../shard/hash/md5.ts";
 import { fnv1a, xxh64 } from "../shard/mod.ts";
 import type { ClusterOptions } from "./options.ts";

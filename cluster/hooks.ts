@@ -1,7 +1,7 @@
-import type { PartitionId } from "../coordination/placement/mod.ts";
+import type { PartitionId } from "./coordination/placement/mod.ts";
 import type { Cluster } from "./cluster.ts";
-import type { Held } from "../coordination/leaderships.ts";
-import type { Member } from "../coordination/view.ts";
+import type { Held } from "./coordination/leaderships.ts";
+import type { Member } from "./coordination/view.ts";
 
 /** The argument common to all hooks. */
 export interface HookEvent {

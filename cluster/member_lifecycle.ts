@@ -1,15 +1,15 @@
-import type { CloseOptions } from "./shutdown/request_drain.ts";
-import type { SimulatedHost } from "../coordination/coordination.ts";
+import type { CloseOptions } from "./member/shutdown/request_drain.ts";
+import type { SimulatedHost } from "./coordination/coordination.ts";
 import type { CallOptions } from "../kit/calls.ts";
 import { guardListeners } from "../kit/guard.ts";
 import type { Http2Transport } from "../transport/http2.ts";
-import type { ClusterAdmin } from "./facade.ts";
+import type { ClusterAdmin } from "./member/cluster_access.ts";
 import type { MemberHttp } from "./http/member_http.ts";
-import type { Internals } from "./internals.ts";
-import { EVENT_TYPES } from "./monitoring/event_map.ts";
-import type { MemberOptions, ResolvedOptions } from "./resolved_options.ts";
-import type { MemberEngine } from "./runtime_context.ts";
-import type { EarlyCalls } from "./start/early_calls.ts";
+import type { Internals } from "./member/internals.ts";
+import { EVENT_TYPES } from "./member/monitoring/event_map.ts";
+import type { MemberOptions, ResolvedOptions } from "./member/resolved_options.ts";
+import type { MemberEngine } from "./member/runtime_context.ts";
+import type { EarlyCalls } from "./member/handles/early_calls.ts";
 
 /** What the facade needs of a member, whose engine runs on this thread or on another. */
 export interface MemberLifecycle {

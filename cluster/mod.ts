@@ -5,27 +5,27 @@
  */
 export { Cluster } from "./cluster.ts";
 export type { ClusterOptions } from "./options.ts";
-export type { MemberOptions } from "./resolved_options.ts";
-export type { CloseOptions, DrainContext } from "./shutdown/request_drain.ts";
+export type { MemberOptions } from "./member/resolved_options.ts";
+export type { CloseOptions, DrainContext } from "./member/shutdown/request_drain.ts";
 export type { JoinOptions } from "./join.ts";
-export type { Coordination } from "../coordination/coordination.ts";
-export { gossip, raft, type RaftCoordinationOptions } from "../coordination/embedded.ts";
-export { etcd, type EtcdOptions } from "../coordination/etcd/etcd.ts";
-export type { PostgresClient, PostgresPool } from "../coordination/postgres/pool.ts";
+export type { Coordination } from "./coordination/coordination.ts";
+export { gossip, raft, type RaftCoordinationOptions } from "./coordination/embedded.ts";
+export { etcd, type EtcdOptions } from "./coordination/etcd/etcd.ts";
+export type { PostgresClient, PostgresPool } from "./coordination/postgres/pool.ts";
 export {
   postgres,
   type PostgresOptions,
   type PostgresUrlOptions,
-} from "../coordination/postgres/postgres.ts";
+} from "./coordination/postgres/postgres.ts";
 export {
   memory,
   type MemoryCoordination,
   type MemoryOptions,
-} from "../coordination/memory/memory.ts";
+} from "./coordination/memory/memory.ts";
 export type { HookEvent, Hooks } from "./hooks.ts";
-export type { DataEntry, DataLimits, DataProvider } from "./handoff/provider.ts";
+export type { DataEntry, DataLimits, DataProvider } from "./member/handoff/provider.ts";
 export type { ApiOptions } from "./http/limits.ts";
-export type { BackupOptions, BackupProgress } from "./backup/types.ts";
+export type { BackupOptions, BackupProgress } from "./member/backup/types.ts";
 export type { Setting } from "./setting.ts";
 export type {
   EntriesOptions,
@@ -36,21 +36,21 @@ export type {
   StoreEntry,
   StoreOptions,
   WriteOptions,
-} from "../store/types.ts";
-export type { Held } from "../coordination/leaderships.ts";
-export type { ClusterHealth } from "./monitoring/health.ts";
+} from "./store/types.ts";
+export type { Held } from "./coordination/leaderships.ts";
+export type { ClusterHealth } from "./member/monitoring/health.ts";
 export type {
   ClusterEventMap,
   ClusterListeners,
   PartitionMove,
   Rebalance,
-} from "./monitoring/event_map.ts";
+} from "./member/monitoring/event_map.ts";
 export type {
   ChangeCause,
   EventContext,
   MemberPartitions,
   MembershipChange,
-} from "./monitoring/event_map.ts";
-export type { ClusterView, Member, Partition } from "../coordination/view.ts";
-export type { PartitionId } from "../coordination/placement/mod.ts";
-export { ClusterError, type ClusterFailure } from "../coordination/errors.ts";
+} from "./member/monitoring/event_map.ts";
+export type { ClusterView, Member, Partition } from "./coordination/view.ts";
+export type { PartitionId } from "./coordination/placement/mod.ts";
+export { ClusterError, type ClusterFailure } from "./coordination/errors.ts";

@@ -3,22 +3,22 @@
  *
  * @module
  */
-import type { PartitionId } from "../coordination/placement/mod.ts";
-import { isMoving, Rebalancer } from "../coordination/core/replicas/rebalancer.ts";
-import { canHostReplicas } from "../coordination/core/replicas/planning.ts";
-import { displacedIds } from "../coordination/core/replicas/displaced.ts";
-import { awaitsAbsentDisk } from "../coordination/core/replicas/recovery.ts";
+import type { PartitionId } from "./coordination/placement/mod.ts";
+import { isMoving, Rebalancer } from "./coordination/core/replicas/rebalancer.ts";
+import { canHostReplicas } from "./coordination/core/replicas/planning.ts";
+import { displacedIds } from "./coordination/core/replicas/displaced.ts";
+import { awaitsAbsentDisk } from "./coordination/core/replicas/recovery.ts";
 import {
   memberNamed,
   nameOf,
   type PartitionRecord,
   type State,
-} from "../coordination/core/state.ts";
-import { ClusterError } from "../coordination/errors.ts";
-import type { PartitionMove, Rebalance } from "./monitoring/event_map.ts";
-import { dueUpgrade } from "../coordination/core/levels.ts";
-import { isPersistenceDue } from "../coordination/core/persistence/loads.ts";
-import type { Engine } from "../coordination/engine.ts";
+} from "./coordination/core/state.ts";
+import { ClusterError } from "./coordination/errors.ts";
+import type { PartitionMove, Rebalance } from "./member/monitoring/event_map.ts";
+import { dueUpgrade } from "./coordination/core/levels.ts";
+import { isPersistenceDue } from "./coordination/core/persistence/loads.ts";
+import type { Engine } from "./coordination/engine.ts";
 
 function noMember(name: string): ClusterError {
   return new ClusterError("gone", `Cannot find a member named ${name}`);

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { hasFeature } from "../coordination/core/features.ts";
+import { hasFeature } from "./coordination/core/features.ts";
 import { assertSupportedRuntime } from "../kit/runtime_version.ts";
 import type { Discovery } from "../discovery/discovery.ts";
 import { memberVariable } from "../kit/environment.ts";
@@ -14,12 +14,12 @@ import type { HashFamily } from "../shard/hash/family.ts";
 import { hashNameOf } from "./start/hash_option.ts";
 import type { Registry } from "../metrics/registry.ts";
 import type { ClientTlsOptions } from "../transport/http2.ts";
-import { backendOf, type Coordination } from "../coordination/coordination.ts";
-import { raft } from "../coordination/embedded.ts";
-import { BALANCE_DELAY_MS } from "../coordination/core/replicas/rebalancer.ts";
+import { backendOf, type Coordination } from "./coordination/coordination.ts";
+import { raft } from "./coordination/embedded.ts";
+import { BALANCE_DELAY_MS } from "./coordination/core/replicas/rebalancer.ts";
 import type { Hooks } from "./hooks.ts";
-import type { DataProvider } from "./handoff/provider.ts";
-import type { ClusterListeners } from "./monitoring/event_map.ts";
+import type { DataProvider } from "./member/handoff/provider.ts";
+import type { ClusterListeners } from "./member/monitoring/event_map.ts";
 import {
   fail,
   hooksOf,
@@ -31,10 +31,10 @@ import {
 } from "./start/option_checks.ts";
 import { mountedPlaces } from "./start/misplaced_options.ts";
 import { secretOptionsOf } from "./start/secret_options.ts";
-import type { MemberOptions, ResolvedOptions } from "./resolved_options.ts";
-import { MAX_PROTOCOL } from "../coordination/core/levels.ts";
+import type { MemberOptions, ResolvedOptions } from "./member/resolved_options.ts";
+import { MAX_PROTOCOL } from "./coordination/core/levels.ts";
 import type { Encryption } from "../kit/secrets.ts";
-import { timingOf } from "../coordination/core/timing.ts";
+import { timingOf } from "./coordination/core/timing.ts";
 
 /** Options of a `Cluster`. */
 export interface ClusterOptions extends MemberOptions {

@@ -6,11 +6,11 @@
 import { abortable } from "@std/async";
 import type { CallOptions } from "../kit/calls.ts";
 import { watch } from "../kit/watch.ts";
-import type { SetSetting } from "../coordination/core/commands.ts";
-import type { SettingRecord } from "../coordination/core/state.ts";
-import { ClusterError } from "../coordination/errors.ts";
-import { decodeValue, encodeValue } from "../store/values.ts";
-import type { Engine } from "../coordination/engine.ts";
+import type { SetSetting } from "./coordination/core/commands.ts";
+import type { SettingRecord } from "./coordination/core/state.ts";
+import { ClusterError } from "./coordination/errors.ts";
+import { decodeValue, encodeValue } from "./store/values.ts";
+import type { Engine } from "./coordination/engine.ts";
 
 /** A value that is replicated to every member: JSON data and `Uint8Array`, at most 1 MiB. */
 export interface Setting<V> {

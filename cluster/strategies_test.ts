@@ -6,23 +6,23 @@ import {
   sideBySide,
   startEtcd,
   type TestEtcd,
-} from "../coordination/etcd/client/_harness.ts";
+} from "./coordination/etcd/client/_harness.ts";
 import type { Cluster } from "./cluster.ts";
-import { GOSSIP } from "../coordination/embedded.ts";
-import { ClusterError } from "../coordination/errors.ts";
+import { GOSSIP } from "./coordination/embedded.ts";
+import { ClusterError } from "./coordination/errors.ts";
 import {
   externalBackend,
   type TestBackend,
   virtualBackend,
-} from "../coordination/external/_harness_backends.ts";
-import { EtcdGateway, etcdKeyValue } from "../coordination/etcd/mod.ts";
-import { inMemory, memory } from "../coordination/memory/memory.ts";
+} from "./coordination/external/_harness_backends.ts";
+import { EtcdGateway, etcdKeyValue } from "./coordination/etcd/mod.ts";
+import { inMemory, memory } from "./coordination/memory/memory.ts";
 import {
   needsPostgres,
   startPostgres,
   type TestPostgres,
-} from "../coordination/postgres/_harness.ts";
-import { PostgresKeyValue } from "../coordination/postgres/mod.ts";
+} from "./coordination/postgres/_harness.ts";
+import { PostgresKeyValue } from "./coordination/postgres/mod.ts";
 import { systemClock } from "../kit/clock.ts";
 import type { ClusterOptions } from "./options.ts";
 

@@ -2,8 +2,8 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { readFileSync } from "node:fs";
 import { describe, it } from "node:test";
-import { SimProcess } from "../coordination/memory/process.ts";
-import { VirtualTime } from "../coordination/memory/virtual_time.ts";
+import { SimProcess } from "../cluster/coordination/memory/process.ts";
+import { VirtualTime } from "../cluster/coordination/memory/virtual_time.ts";
 import { needs } from "../tests/_needs.ts";
 import { reportOf } from "./_harness.ts";
 import { Feed, MAX_STREAMS } from "./feed.ts";

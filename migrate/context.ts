@@ -4,15 +4,15 @@
  * @module
  */
 import { Code, ConnectError } from "@connectrpc/connect";
-import type { Internals } from "../cluster/internals.ts";
-import { RateLimiter } from "../cluster/handoff/rate_limiter.ts";
-import type { DataLimits, DataProvider } from "../cluster/handoff/provider.ts";
+import type { Internals } from "../cluster/member/internals.ts";
+import { RateLimiter } from "../cluster/member/handoff/rate_limiter.ts";
+import type { DataLimits, DataProvider } from "../cluster/member/handoff/provider.ts";
 import { abortable } from "@std/async";
 import { LogThrottle } from "../kit/logger.ts";
 import { nextTurn } from "../kit/scheduling/next_turn.ts";
 import { assertInteger, assertKnown, misuse } from "../kit/pure/options.ts";
 import { wordOf } from "../kit/pure/words.ts";
-import type { MemberEngine } from "../cluster/runtime_context.ts";
+import type { MemberEngine } from "../cluster/member/runtime_context.ts";
 
 /** Options of the service, wherever it is served. */
 export interface MigrationOptions {

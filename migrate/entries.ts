@@ -4,7 +4,7 @@
  * @module
  */
 import { Code, ConnectError } from "@connectrpc/connect";
-import type { DataEntry } from "../cluster/handoff/provider.ts";
+import type { DataEntry } from "../cluster/member/handoff/provider.ts";
 import { crc32 } from "../kit/machine_crc32.ts";
 import { shown } from "../kit/pure/words.ts";
 import type { KeyValue } from "./migration_pb.ts";

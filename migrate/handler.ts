@@ -17,7 +17,7 @@ import { compressionGzip, universalRequestFromNodeRequest } from "@connectrpc/co
 import type { Http2ServerRequest, Http2ServerResponse, ServerHttp2Stream } from "node:http2";
 import type { Cluster } from "../cluster/cluster.ts";
 import { hasBearerSecret } from "../cluster/http/bearer.ts";
-import { internalsOf } from "../cluster/internals.ts";
+import { internalsOf } from "../cluster/member/internals.ts";
 import { shown } from "../kit/pure/words.ts";
 import { MAX_ENTRY_BYTES } from "./entries.ts";
 import type { Incoming } from "./incoming.ts";

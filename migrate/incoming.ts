@@ -1,7 +1,7 @@
 import { Code, ConnectError } from "@connectrpc/connect";
-import type { DataEntry } from "../cluster/handoff/provider.ts";
+import type { DataEntry } from "../cluster/member/handoff/provider.ts";
 import { abortable } from "@std/async";
-import type { PartitionId } from "../coordination/placement/mod.ts";
+import type { PartitionId } from "../cluster/coordination/placement/mod.ts";
 import { BEGINNING, type Cursor, toEntry } from "./entries.ts";
 import type { KeyValue } from "./migration_pb.ts";
 import type { MigrationContext } from "./context.ts";

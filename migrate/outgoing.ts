@@ -1,5 +1,5 @@
 import { Code, ConnectError } from "@connectrpc/connect";
-import type { DataEntry } from "../cluster/handoff/provider.ts";
+import type { DataEntry } from "../cluster/member/handoff/provider.ts";
 import { abortable } from "@std/async";
 import { BEGINNING, type Cursor, toMessage } from "./entries.ts";
 import type { KeyValue } from "./migration_pb.ts";

@@ -9,7 +9,7 @@ import { createServer as createHttp2Server } from "node:http2";
 import { type AddressInfo, createServer, type Server, type Socket } from "node:net";
 import { createServer as createTlsServer } from "node:tls";
 import type { Cluster } from "../cluster/cluster.ts";
-import { internalsOf } from "../cluster/internals.ts";
+import { internalsOf } from "../cluster/member/internals.ts";
 import { hostPort, splitHostPort } from "../kit/pure/ip.ts";
 import { misuse } from "../kit/pure/options.ts";
 import { ServerCertificates } from "../transport/tls/credentials.ts";

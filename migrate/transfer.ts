@@ -1,5 +1,5 @@
 import { Code, ConnectError } from "@connectrpc/connect";
-import type { PartitionId } from "../coordination/placement/mod.ts";
+import type { PartitionId } from "../cluster/coordination/placement/mod.ts";
 import type { MigrationContext } from "./context.ts";
 
 /** How long a transfer waits for its caller. */

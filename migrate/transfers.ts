@@ -6,7 +6,10 @@
 import { Code, ConnectError } from "@connectrpc/connect";
 import { abortable } from "@std/async";
 import { shown } from "../kit/pure/words.ts";
-import { parsePartition, type PartitionId } from "../coordination/placement/partition_id.ts";
+import {
+  parsePartition,
+  type PartitionId,
+} from "../cluster/coordination/placement/partition_id.ts";
 import type { Cursor } from "./entries.ts";
 import { Incoming, type IncomingOptions } from "./incoming.ts";
 import { Outgoing } from "./outgoing.ts";

@@ -1,8 +1,8 @@
 // @ts-nocheck: test code
 /** Simulates an edge runtime, in which `WebAssembly.Module` throws. */
 import { assert } from "@std/assert";
-import { engine } from "./hash/_engine.ts";
-import { PlainEngine } from "./hash/_plain_engine.ts";
+import { engine } from "./hash/_kernel.ts";
+import { PlainEngine } from "./hash/_plain_kernel.ts";
 
 const of = WebAssembly as { Module: unknown };
 const { Module } = WebAssembly;

@@ -36,7 +36,7 @@ describe("./shard alone", () => {
       };
       visit(entry);
       assert(
-        seen.has("shard/hash/_engine_bytes.ts") && seen.has("shard/internal/_ring_table.ts"),
+        seen.has("shard/hash/_kernel_bytes.ts") && seen.has("shard/internal/_ring_table.ts"),
         [...seen].join(),
       );
       assert(!seen.has("shard/hash/md5.ts") && !seen.has("shard/hash/sha256.ts"), [...seen].join());

@@ -1,5 +1,5 @@
 import { misuse } from "../kit/pure/options.ts";
-import { engine } from "./hash/_engine.ts";
+import { engine } from "./hash/_kernel.ts";
 import { xxh64 } from "./hash/xxh64.ts";
 
 /**

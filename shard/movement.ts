@@ -1,7 +1,7 @@
 import { assertInteger, withDefaults } from "../kit/pure/options.ts";
 import { Ring } from "./internal/_ring.ts";
 import { compareNames } from "../kit/pure/names.ts";
-import { engine } from "./hash/_engine.ts";
+import { engine } from "./hash/_kernel.ts";
 import type { Placement } from "./placement.ts";
 
 /** Keys that go from one node to another. */

@@ -2,7 +2,7 @@ import { RosterPlacement } from "./internal/_base.ts";
 import { hashOption, type KeySpace, ownerCount } from "./internal/_key_space.ts";
 import { OwnerLists } from "./internal/_owner_lists.ts";
 import { Roster, spread } from "./internal/_roster.ts";
-import { RESIDENT } from "./hash/_engine.ts";
+import { RESIDENT } from "./hash/_kernel.ts";
 import type { LookupKey } from "./key.ts";
 import type { Node } from "./node.ts";
 import type { Algorithm, Locator, LookupOptions, Placement } from "./placement.ts";

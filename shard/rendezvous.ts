@@ -3,7 +3,7 @@ import { hashOption, type KeySpace } from "./internal/_key_space.ts";
 import { RankedLocator } from "./internal/_ranked.ts";
 import { Roster } from "./internal/_roster.ts";
 import { rankWeighted } from "./internal/_weighted.ts";
-import { RESIDENT } from "./hash/_engine.ts";
+import { RESIDENT } from "./hash/_kernel.ts";
 import type { HashFamily } from "./hash/family.ts";
 import type { LookupKey } from "./key.ts";
 import type { Node } from "./node.ts";

@@ -16,12 +16,12 @@
 const TEST = "(?!.*(_test|_bench|_harness\\w*|_conformance)\\.ts$)[^]*\\.ts$";
 const PURE = new RegExp(`(^|/)(shard|(?<!coordination/)gossip|placement|core|kit/pure)/${TEST}`);
 const PUBLISHED = new RegExp(
-  `(^|/)(kit|shard|gossip|coordination|store|jobs|raft|cluster|membership|transport|memconn|advertise|discovery|metrics|etcd|client|migrate|objects|dashboard|messaging|adapters|compat)/${TEST}`,
+  `(^|/)(kit|shard|gossip|raft|cluster|membership|transport|memconn|advertise|discovery|metrics|migrate|dashboard|adapters)/${TEST}`,
 );
 const CLI = new RegExp(`(^|/)cli/${TEST}`);
 const ASSERTION_MODULES = /^(jsr:)?@std\/assert|^(node:)?assert(\/|$)/;
 const EDGES =
-  /(^|\/)(membership|transport|memconn|advertise|discovery|metrics|cluster|etcd|postgres|store(?!\/core\/)|jobs|client|migrate|cli|dashboard|objects|driver|engine|api)\/|(^|\/)kit\/(?!pure\/)/;
+  /(^|\/)(membership|transport|memconn|advertise|discovery|metrics|cluster|etcd|postgres|store(?!\/core\/)|jobs|client|migrate|cli|dashboard|objects|driver|engine|api|caller|worker|member)\/|(^|\/)kit\/(?!pure\/)/;
 const GLOBALS = new Set([
   "Date",
   "performance",
@@ -43,7 +43,7 @@ const GLOBALS = new Set([
 
 const LEASE = /(lease|granted|configured|extended)_?ms$/i;
 /** A client's lock has a lease of its own. */
-const SCALES_LEASES = /\/(coordination\/core\/timing|client\/data\/leased_lock)\.ts$/;
+const SCALES_LEASES = /\/(coordination\/core\/timing|jobs\/client\/leased_lock)\.ts$/;
 
 const NOT_SHIPPED = /\/(links|tasks|interop|bench|testdata)\//;
 
@@ -146,7 +146,10 @@ const plugin: Deno.lint.Plugin = {
           if (!/^[*/]=?$/.test(node.operator)) return;
           const names = context.sourceCode.getText(node).split(/\W+/);
           if (!names.some((name) => LEASE.test(name))) return;
-          context.report({ node, message: "Name this interval in coordination/core/timing.ts" });
+          context.report({
+            node,
+            message: "Name this interval in cluster/coordination/core/timing.ts",
+          });
         };
         return { BinaryExpression: check, AssignmentExpression: check };
       },

@@ -16,12 +16,18 @@ if ("Deno" in globalThis) {
       for (
         const source of ["leaseMs / 4", "2 * (a.leaseMs ?? 0)", "a.grantedMs * b", "leaseMs *= 2"]
       ) {
-        assertEquals(broken("store/x.ts", source), ["purity/timing"]);
-        for (const file of ["coordination/core/timing.ts", "store/x_test.ts", "sim/cluster/x.ts"]) {
+        assertEquals(broken("cluster/store/x.ts", source), ["purity/timing"]);
+        for (
+          const file of [
+            "cluster/coordination/core/timing.ts",
+            "cluster/store/x_test.ts",
+            "sim/cluster/x.ts",
+          ]
+        ) {
           assertEquals(broken(file, source), []);
         }
       }
-      assertEquals(broken("store/x.ts", "leaseMs + timeoutMs / 2"), []);
+      assertEquals(broken("cluster/store/x.ts", "leaseMs + timeoutMs / 2"), []);
     });
   });
 
@@ -88,11 +94,16 @@ if ("Deno" in globalThis) {
       for (const from of ["@std/assert", "@std/assert/equals", "node:assert/strict"]) {
         const source = `import { assert } from "${from}"; assert(true);`;
         for (
-          const file of ["store/x.ts", "messaging/queue/x.ts", "compat/store/x.ts", "cli/x.ts"]
+          const file of [
+            "cluster/store/x.ts",
+            "messaging/queue/x.ts",
+            "compat/store/x.ts",
+            "cli/x.ts",
+          ]
         ) {
           assertEquals(broken(file, source), ["purity/assert"]);
         }
-        for (const file of ["store/x_test.ts", "store/_harness.ts", "tasks/x.ts"]) {
+        for (const file of ["cluster/store/x_test.ts", "cluster/store/_harness.ts", "tasks/x.ts"]) {
           assertEquals(broken(file, source), []);
         }
       }

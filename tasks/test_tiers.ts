@@ -10,35 +10,36 @@ import { rootFolder } from "./runtimes.ts";
 
 /** Test files that need an outside program, wait in real time, or run long simulations. */
 const SLOW: readonly RegExp[] = [
-  /^adapters\/bullmq\/api\/link_test/,
+  /\/bullmq\/(api\/link|bounds|copy|monitoring|parity)_test/,
   /^(examples|tests\/embedding)\//,
-  /^adapters\/(bullmq|bullmq\/(bounds|copy|monitoring|parity)|calls|counters|express-session|host|keyv|rate-limit|rate-limit\/tolerance|rate-limiter-flexible|socket\.io\/parity|unstorage)_test/,
+  /^adapters\/(bullmq|calls|counters|express-session|host|keyv|rate-limit|rate-limit\/tolerance|rate-limiter-flexible|socket\.io\/parity|unstorage)_test/,
   /\/(browser|etcd|fuzz|postgres|scale|faults|processes)_test/,
   /^cli\/(backup|commands|operator|salvage|secret|tls|up)_test/,
-  /^client\/(call|client|data\/(data|channel|failover|locks|requests))_test/,
-  /^(jobs\/api\/once|store\/(wal\/restart|memory\/(budget|zones))|raft\/wal\/damage)_test/,
-  /^(transport\/(faulty|protocols\/protocols)|gossip\/conformance|shard\/hash\/engine)_test/,
-  /^cluster\/(strategies|http\/forward|start\/(environment|hot_reload|mistakes|namespaces)|handoff\/(durable|provide)|shutdown\/(listener_drain|successors|votes)|monitoring\/status\/status)_test/,
+  /\/client\/(call|channel|client|locks|data\/(data|failover|requests))_test/,
+  /(^|\/)(jobs\/api\/once|store\/(wal\/restart|memory\/(budget|zones))|raft\/wal\/damage)_test/,
+  /^(transport\/(faulty|protocols\/protocols)|gossip\/conformance|shard\/hash\/kernel)_test/,
+  /^cluster\/(strategies|http\/forward|start\/(environment|hot_reload|mistakes|namespaces))_test/,
+  /\/member\/(handoff\/(durable|provide)|shutdown\/(listener_drain|successors|votes)|monitoring\/status\/status)_test/,
   /^cluster\/acceptance\/(bootstrap|failed_process|gossip|join|gone_members|lost_majority|messages|process|survivors)_test/,
   /^cluster\/acceptance\/(events|failed_member|membership|moves|partial_failures|probation|protocol|rebalance_delay)_test/,
   /^gossip\/(swim\/wire\/msgpack|scuttlebutt\/(tests\/lifecycle|wire\/codec))_test/,
-  /^objects\/tests\/(alarms|lifecycle|member|slow_handlers|sockets|storage)_test/,
-  /^jobs\/api\/(cron|gaps|guarantees|lock_failover)_test/,
-  /^coordination\/(etcd\/manual|etcd\/client\/gateway|postgres\/url_pool|placement\/plan_laws)_test/,
+  /\/objects\/tests\/(alarms|lifecycle|member|slow_handlers|sockets|storage)_test/,
+  /\/jobs\/api\/(cron|gaps|guarantees|lock_failover)_test/,
+  /\/coordination\/(etcd\/manual|etcd\/client\/gateway|postgres\/url_pool|placement\/plan_laws)_test/,
   /^gossip\/swim\/tests\/scenarios_test/,
   /^tests\/security\//,
-  /^cluster\/(monitoring\/inventory\/|operator\/|thread\/surroundings_test)/,
+  /^cluster\/(member\/(monitoring\/inventory|operator)\/|thread\/surroundings_test)/,
   /^kit\/lock\//,
-  /^(adapters\/socket\.io|messaging\/channel\/(channel|sockets))_test/,
-  /^messaging\/queue\/api\/failures_test/,
+  /(^adapters\/socket\.io|\/channels\/api\/(channel|sockets))_test/,
+  /\/queues\/api\/failures_test/,
   /^membership\/tests\/node_interleavings_test/,
-  /^objects\/(tests\/servers|\w+\/guarantees)_test/,
+  /\/objects\/(tests\/servers|\w+\/guarantees)_test/,
   /^raft\/node\/raft_node_(chaos|disk|http2|tls)_test/,
   /^raft\/(wal\/(crash|kill|lock_holders)|core\/rules\/random_walk)_test/,
-  /^shard\/(bundle|movement_laws|plain_engine)_test/,
+  /^shard\/(bundle|movement_laws|plain_kernel)_test/,
   /^sim\/(cluster|objects|planted|protocols)\//,
   /^sim\/campaign\/(campaign|churn|determinism|shrink)_test/,
-  /^(store\/(guarantees|wal\/(rollback|short_log))|cluster\/backup\/(backup|large)|coordination\/raft\/original)_test/,
+  /^cluster\/(store\/(guarantees|wal\/(rollback|short_log))|member\/backup\/(backup|large)|coordination\/raft\/original)_test/,
   /^tasks\/(sim\/main|usage|runtimes)_test/,
   /^tests\/(cluster|cluster_members|docs|draining|monitoring|readme|recipes|sharded_cache|interop\/driver)_test/,
   /^transport\/(tests\/http2\w*|http1\/conformance|server\/(listen_faults|limits|shutdown))_test/,
@@ -46,16 +47,16 @@ const SLOW: readonly RegExp[] = [
 
 /** Quick files that take seconds. A plain `deno test` uses one core, so it leaves them out too. */
 const LONG: readonly RegExp[] = [
-  /^adapters\/bullmq\/(backlog|standby)_test/, // BullMQ also needs permissions to load
-  /^cluster\/(thread\/blocked|http\/api|monitoring\/metrics\/\w+|backup\/format)_test/,
-  /^(cluster\/acceptance\/(bad_input|secret_rotation)|client\/topology)_test/,
-  /^store\/(invalidation|operations|table\/table|wire\/methods)_test/,
-  /^store\/(wal\/(batch_body|hung_disk|journal)|server\/(distant_join|expiry_clock|snapshot_transfer))_test/,
-  /^coordination\/(core\/bootstrap\/bootstrap|external\/secret_verifier)_test/,
+  /\/bullmq\/(backlog|standby)_test/, // BullMQ also needs permissions to load
+  /^cluster\/(thread\/blocked|http\/api|member\/(monitoring\/metrics\/\w+|backup\/format))_test/,
+  /^cluster\/(acceptance\/(bad_input|secret_rotation)|client\/topology)_test/,
+  /^cluster\/store\/(invalidation|operations|table\/table|wire\/methods)_test/,
+  /^cluster\/store\/(wal\/(batch_body|hung_disk|journal)|server\/(distant_join|expiry_clock|snapshot_transfer))_test/,
+  /\/coordination\/(core\/bootstrap\/bootstrap|external\/secret_verifier)_test/,
   /^(raft\/(snapshot\/(order|file_snapshot_store)|node\/raft_node_damaged_snapshot)|transport\/memory\/memory_conn)_test/,
   /^gossip\/(swim\/tests\/core_(exchanges|hostile)|scuttlebutt\/tests\/exchange)_test/,
-  /^messaging\/queue\/api\/(batches|controls|idle|silent_workers|suspects)_test/,
-  /^(jobs\/(engine\/loads|api\/exclusive)|sim\/linearizability\/check)_test/,
+  /\/queues\/api\/(batches|controls|idle|silent_workers|suspects)_test/,
+  /(\/procedures\/loads|\/jobs\/api\/exclusive|^sim\/linearizability\/check)_test/,
 ];
 
 /** Whether a plain `deno test` runs a test file. */
@@ -142,7 +143,7 @@ export function canDifferByRuntime(file: string): boolean {
 /** The tests of these modules exercise the runtime's own sockets, files and servers most directly. */
 const RUNTIME_LAYERS = /^(kit|raft|transport|tests\/embedding)\//;
 /** These need Bun's bundler, and skip themselves on Deno. */
-const BUNDLING = /^(client\/browser|shard\/bundle)_test/;
+const BUNDLING = /^(cluster\/client\/browser|shard\/bundle)_test/;
 
 /** Whether CI only samples a test file on Bun and Node. On both, these would take 10 minutes. */
 export function alternatesRuntimes(file: string): boolean {
@@ -152,6 +153,7 @@ export function alternatesRuntimes(file: string): boolean {
 
 /** Top-level hooks and mocks would also apply to the other files of a batch. */
 const GLOBAL_SETUP = /^((before|after)(Each)?\(|mock\.|fc\.configureGlobal|globalThis|process\.)/m;
+const MODULE = /^(cluster\/(services\/\w+|client|coordination|store)|\w+)/;
 const MAX_BATCH_FILES = { slowIo: 4, slow: 16, quickIo: 24, quick: 60 };
 
 function classOf(file: string): keyof typeof MAX_BATCH_FILES {
@@ -168,7 +170,7 @@ export function batchesOf(files: readonly string[]): string[][] {
     (file) => {
       if (needsQuietMachine(file) || GLOBAL_SETUP.test(readSource(file))) return file;
       const name = classOf(file);
-      return name === "slowIo" ? file.split("/")[0] : name;
+      return name === "slowIo" ? MODULE.exec(file)![0] : name;
     },
   );
   return [...groups.values()].flatMap((group) => {
@@ -195,9 +197,9 @@ export function runsThroughClients(file: string): boolean {
   return [
     /^adapters\/(better-auth|nestjs-throttler|rate-limiter-flexible)_test/,
     /^adapters\/(calls|express-session|keyv|rate-limit|socket\.io|unstorage)_test/,
-    /^(jobs\/api\/(exclusive|if_available)|messaging\/channel\/channel)_test/,
-    /^messaging\/queue\/api\/(batches|controls|failures|full_member|keys|lookup|oversized|queue)_test/,
-    /^store\/(?!local_reads|processes|values)\w+_test/,
+    /\/(jobs\/api\/(exclusive|if_available)|channels\/api\/channel)_test/,
+    /\/queues\/api\/(batches|controls|failures|full_member|keys|lookup|oversized|queue)_test/,
+    /^cluster\/store\/(?!local_reads|processes|values)\w+_test/,
   ].some((pattern) => pattern.test(file));
 }
 
@@ -207,10 +209,10 @@ export function isAcceptance(file: string): boolean {
     /^adapters\/(better-auth|nestjs-throttler|rate-limiter-flexible)_test/,
     /^adapters\/(calls|express-session|keyv|rate-limit|socket\.io|unstorage)_test/,
     /^cluster\/acceptance\/(bad_input|callbacks|events|exits|gossip|hooks|messages|moves|protocol)_test/,
-    /^cluster\/(cluster|backup\/backup|operator\/clear|handoff\/(durable|provide)|shutdown\/(successors|votes)|start\/early_calls)_test/,
-    /^cluster\/(http\/(api|streams)|monitoring\/(metrics\/\w+|inventory\/inventory|status\/status))_test/,
-    /^(messaging\/(channel\/(channel|faults)|queue\/api\/(?!postgres)\w+)|migrate\/migrate)_test/,
-    /^(jobs\/api|objects\/tests)\/(?!cron|processes|servers)/,
-    /^store\/((?!processes|values)\w+|memory\/budget)_test/,
+    /\/member\/(backup\/backup|operator\/clear|handoff\/(durable|provide)|shutdown\/(successors|votes)|handles\/early_calls)_test/,
+    /^cluster\/(cluster|http\/(api|streams)|member\/monitoring\/(metrics\/\w+|inventory\/inventory|status\/status))_test/,
+    /(\/channels\/api\/(channel|faults)|\/queues\/api\/(?!postgres)\w+|^migrate\/migrate)_test/,
+    /\/(jobs\/api|objects\/tests)\/(?!cron|processes|servers)/,
+    /^cluster\/store\/((?!processes|values)\w+|memory\/budget)_test/,
   ].some((pattern) => pattern.test(file));
 }

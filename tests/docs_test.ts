@@ -48,8 +48,8 @@ async function isolated(program) {
 
 /** Pages whose first program needs a server, and the test that starts it. */
 const WITH_SERVER = {
-  "docs/operating/etcd.md": "coordination/etcd/manual_test.ts",
-  "docs/operating/postgres.md": "coordination/postgres/postgres_test.ts",
+  "docs/operating/etcd.md": "cluster/coordination/etcd/manual_test.ts",
+  "docs/operating/postgres.md": "cluster/coordination/postgres/postgres_test.ts",
 };
 
 /** Blocks that another file runs, which finds each by the same string. */

@@ -4,9 +4,9 @@ import { describe, it } from "node:test";
 import { Machines, untilAborted } from "../cluster/acceptance/_harness.ts";
 import { pause } from "../kit/scheduling/clock_waits.ts";
 import { StoppedError } from "../kit/stopped_error.ts";
-import { channel, queue } from "../messaging/mod.ts";
-import { keyLedBy } from "../messaging/queue/api/_harness.ts";
-import { elect, exclusive, objects, once } from "../objects/mod.ts";
+import { channel, queue } from "../cluster/services/messaging.ts";
+import { keyLedBy } from "../cluster/services/queues/api/_harness.ts";
+import { elect, exclusive, objects, once } from "../cluster/services/objects/mod.ts";
 
 /** They cover all three partitions, including the one that the work itself holds up. */
 const KEYS = [..."abcdefgh"];

@@ -1,9 +1,9 @@
 // @ts-nocheck: test code
 import { assertEquals, assertMatch } from "@std/assert";
 import { describe, it } from "node:test";
-import { coordinator, elect } from "../jobs/mod.ts";
+import { coordinator, elect } from "../cluster/services/jobs/mod.ts";
 import { memConnPair, memFetch, memListener } from "../memconn/mod.ts";
-import { channel } from "../messaging/mod.ts";
+import { channel } from "../cluster/services/messaging.ts";
 import { Cluster, gossip, memory, memoryNetwork, Node } from "../mod.ts";
 import { Group, line } from "../raft/node/_harness_nodes.ts";
 import { faulty } from "../transport/mod.ts";

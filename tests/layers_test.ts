@@ -21,14 +21,19 @@ const LAYERS = [
   ["raft"],
   ["coordination"],
   ["store"],
-  ["jobs/core", "messaging/queue/core", "adapters/bullmq/core", "adapters/rate-limit/core"],
-  ["jobs/engine"],
+  [
+    "cluster/services/jobs/core",
+    "cluster/services/queues/core",
+    "cluster/services/bullmq/core",
+    "adapters/rate-limit/core",
+  ],
+  ["cluster/services/jobs/engine"],
   // Both use the paced loads of jobs.
-  ["messaging/queue/engine", "adapters/bullmq/engine"],
-  ["messaging/channel/engine"],
+  ["cluster/services/queues/engine", "cluster/services/bullmq/engine"],
+  ["cluster/services/channels/engine"],
   ["cluster"],
-  ["jobs/api", "messaging/queue/api", "messaging/channel"],
-  ["jobs/mod.ts", "messaging/mod.ts"],
+  ["cluster/services/jobs/api", "cluster/services/queues/api", "cluster/services/channels/api"],
+  ["cluster/services/jobs/mod.ts", "cluster/services/messaging.ts"],
   ["objects", "migrate"],
   ["client"],
   // The entry point `@ck/cluster/metrics` re-exports Raft's metrics, so no module may import it.
@@ -142,7 +147,7 @@ describe("imports", () => {
   });
 
   it("go from a feature's api to its engine to its core, and only the api sees the cluster", () => {
-    for (const feature of ["jobs", "messaging/queue"]) {
+    for (const feature of ["jobs", "cluster/services/queues"]) {
       const order = [`${feature}/core`, `${feature}/engine`, "cluster", `${feature}/api`];
       for (const [i, from] of order.entries()) {
         for (const [j, to] of order.entries()) {
@@ -160,7 +165,7 @@ describe("imports", () => {
       violations(Object.fromEntries(
         Array.from(
           { length },
-          (_, i) => [`store/${i}.ts`, `${keyword} { A } from "./${(i + 1) % length}.ts";`],
+          (_, i) => [`cluster/store/${i}.ts`, `${keyword} { A } from "./${(i + 1) % length}.ts";`],
         ),
       )).length;
     assertEquals([ring(2, "import"), ring(4, "import type"), ring(5, "import type")], [1, 0, 1]);

@@ -2,7 +2,7 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { describe, it } from "node:test";
 import { assert, assertEquals } from "@std/assert";
-import { timingOf } from "../coordination/core/timing.ts";
+import { timingOf } from "../cluster/coordination/core/timing.ts";
 import { codeBlocks, manualPages, root } from "./_harness_manual.ts";
 import { needs } from "./_needs.ts";
 

@@ -7,8 +7,8 @@ import { describe, it } from "node:test";
 import { fileURLToPath } from "node:url";
 import { assert, assertEquals } from "@std/assert";
 import { Cluster, memory } from "../mod.ts";
-import { queue } from "../messaging/mod.ts";
-import { once } from "../objects/mod.ts";
+import { queue } from "../cluster/services/messaging.ts";
+import { once } from "../cluster/services/objects/mod.ts";
 import { needs } from "./_needs.ts";
 
 const path = (name: string) => fileURLToPath(new URL(`../docs/${name}`, import.meta.url));

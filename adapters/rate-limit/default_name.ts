@@ -4,7 +4,7 @@
  * @module
  */
 import process from "node:process";
-import { isDevelopment, redeclareInProcess } from "../../cluster/start/redeclarations.ts";
+import { isDevelopment, redeclareInProcess } from "../../cluster/member/handles/redeclarations.ts";
 import type { ReadyHost } from "../_host.ts";
 
 /** More unnamed limiters with equal settings mean that each request creates one, which would limit nothing. */

@@ -3,13 +3,13 @@
  *
  * @module
  */
-import { internalsOf } from "../../cluster/internals.ts";
-import { LeaseTime } from "../../coordination/core/sessions/lease.ts";
-import type { Engine } from "../../coordination/engine.ts";
-import type { ServiceKey } from "../../coordination/services.ts";
+import { internalsOf } from "../../cluster/member/internals.ts";
+import { LeaseTime } from "../../cluster/coordination/core/sessions/lease.ts";
+import type { Engine } from "../../cluster/coordination/engine.ts";
+import type { ServiceKey } from "../../cluster/coordination/components.ts";
 import { detached } from "../../kit/context.ts";
-import { AWAIT_PENDING_WRITES } from "../../store/client/arguments.ts";
-import type { CountedWindow } from "../../store/core/window_count.ts";
+import { AWAIT_PENDING_WRITES } from "../../cluster/store/caller/arguments.ts";
+import type { CountedWindow } from "../../cluster/store/core/window_count.ts";
 import { StoreCalls } from "../_store_calls.ts";
 import { type Batch, LocalCounts, type LocalHit } from "./core/local_counts.ts";
 import { FirstBatches } from "./first_batches.ts";

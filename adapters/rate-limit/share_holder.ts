@@ -3,9 +3,9 @@
  *
  * @module
  */
-import { hasFeature } from "../../coordination/core/features.ts";
-import type { State } from "../../coordination/core/state.ts";
-import type { Engine } from "../../coordination/engine.ts";
+import { hasFeature } from "../../cluster/coordination/core/features.ts";
+import type { State } from "../../cluster/coordination/core/state.ts";
+import type { Engine } from "../../cluster/coordination/engine.ts";
 import { detached } from "../../kit/context.ts";
 import type { StoreCalls } from "../_store_calls.ts";
 import {

@@ -1,16 +1,16 @@
 import { createHash } from "node:crypto";
 import process from "node:process";
 import type { ClusterMessage, ClusterResponse } from "socket.io-adapter";
-import { isOutage } from "../../client/internals.ts";
-import type { HostInternals } from "../../cluster/internals.ts";
-import { hasFeature } from "../../coordination/core/features.ts";
+import { isOutage } from "../../cluster/client/internals.ts";
+import type { HostInternals } from "../../cluster/member/internals.ts";
+import { hasFeature } from "../../cluster/coordination/core/features.ts";
 import { type Logger, LogThrottle } from "../../kit/logger.ts";
 import { pauseAtMost } from "../../kit/scheduling/clock_waits.ts";
-import { channelOf, enqueue } from "../../messaging/channel/channel.ts";
-import { MAX_NAME_LENGTH } from "../../messaging/channel/engine/limits.ts";
-import type { Channel, Subscription } from "../../messaging/channel/types.ts";
+import { channelOf, enqueue } from "../../cluster/services/channels/api/channel.ts";
+import { MAX_NAME_LENGTH } from "../../cluster/services/channels/engine/limits.ts";
+import type { Channel, Subscription } from "../../cluster/services/channels/api/types.ts";
 import { type AdapterHost, HostResolver } from "../_host.ts";
-import type { Engine } from "../../coordination/engine.ts";
+import type { Engine } from "../../cluster/coordination/engine.ts";
 
 export const NOT_SENT = "Socket.IO could not send a packet to the other members";
 const SUBSCRIBE_RETRY_MS = 100;

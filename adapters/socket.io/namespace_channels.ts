@@ -1,7 +1,7 @@
 import { MessageType } from "socket.io-adapter";
-import { MAX_OUTBOX_BYTES } from "../../messaging/channel/engine/limits.ts";
-import { outboxFull } from "../../messaging/channel/engine/outbox.ts";
-import type { Subscription } from "../../messaging/channel/types.ts";
+import { MAX_OUTBOX_BYTES } from "../../cluster/services/channels/engine/limits.ts";
+import { outboxFull } from "../../cluster/services/channels/engine/outbox.ts";
+import type { Subscription } from "../../cluster/services/channels/api/types.ts";
 import { type Host, NOT_SENT, type Packet } from "./host.ts";
 import { plain } from "./plain.ts";
 

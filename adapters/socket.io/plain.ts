@@ -5,10 +5,10 @@
  */
 import { Buffer } from "node:buffer";
 import { types } from "node:util";
-import { ClusterError } from "../../coordination/errors.ts";
+import { ClusterError } from "../../cluster/coordination/errors.ts";
 import type { Logger } from "../../kit/logger.ts";
-import { warnIfContentIsHidden } from "../../store/hidden_content.ts";
-import { MAX_MESSAGE_LENGTH } from "../../messaging/channel/engine/limits.ts";
+import { warnIfContentIsHidden } from "../../cluster/store/hidden_content.ts";
+import { MAX_MESSAGE_LENGTH } from "../../cluster/services/channels/engine/limits.ts";
 
 /**
  * Copies a value as JSON would, except that binary data becomes a `Buffer`.

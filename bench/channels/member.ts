@@ -1,5 +1,5 @@
 /** A member that publishes and subscribes. */
-import { type Channel, channel } from "../../messaging/mod.ts";
+import { type Channel, channel } from "../../cluster/services/messaging.ts";
 import { cluster, member } from "../../tests/support/store_member.ts";
 import { serveCalls } from "../../tests/support/remote.ts";
 import { type Event, loadOn } from "./load.ts";

@@ -7,7 +7,7 @@
 import process from "node:process";
 import { setTimeout as rest } from "node:timers/promises";
 import { median } from "../../kit/pure/median.ts";
-import { type ClusterClient, createClient } from "../../client/mod.ts";
+import { type ClusterClient, createClient } from "../../cluster/client/mod.ts";
 import { etcd } from "../../cluster/mod.ts";
 
 const [what, addr] = process.argv.slice(2);

@@ -5,10 +5,10 @@ import process from "node:process";
 import { Readable, Writable } from "node:stream";
 import { setInterval } from "node:timers";
 import { setTimeout } from "node:timers/promises";
-import { engineInternalsOf } from "../../cluster/internals.ts";
+import { engineInternalsOf } from "../../cluster/member/internals.ts";
 import { cluster, member } from "../../tests/support/store_member.ts";
 import { serveCalls } from "../../tests/support/remote.ts";
-import { ENTRY_OVERHEAD_BYTES } from "../../store/table/table.ts";
+import { ENTRY_OVERHEAD_BYTES } from "../../cluster/store/table/table.ts";
 import { type Done, flatOut, randomText, steadily, VALUE } from "./load.ts";
 
 const engine = () => engineInternalsOf(cluster, "measure").running("measure");

@@ -1,9 +1,9 @@
 /** A member with the OpenTelemetry SDK, whose writes are observed or not. */
 import { NodeTracerProvider } from "@opentelemetry/sdk-trace-node";
-import { engineInternalsOf } from "../../cluster/internals.ts";
+import { engineInternalsOf } from "../../cluster/member/internals.ts";
 import { cluster, member } from "../../tests/support/store_member.ts";
 import { serveCalls } from "../../tests/support/remote.ts";
-import { CallStats } from "../../store/stats.ts";
+import { CallStats } from "../../cluster/store/stats.ts";
 import { type Done, flatOut, VALUE } from "./load.ts";
 
 /** Fifteen times as often as is usual for Prometheus. */

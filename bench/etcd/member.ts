@@ -6,7 +6,7 @@
  * @module
  */
 import process from "node:process";
-import { engineInternalsOf } from "../../cluster/internals.ts";
+import { engineInternalsOf } from "../../cluster/member/internals.ts";
 import { Cluster, etcd, raft } from "../../mod.ts";
 
 /** A member's status. */

@@ -2,7 +2,7 @@
 import { Hono } from "hono";
 import process from "node:process";
 import { Cluster, raft } from "../../cluster/mod.ts";
-import { objects } from "../../objects/mod.ts";
+import { objects } from "../../cluster/services/objects/mod.ts";
 import { listen } from "../../transport/server/listen.ts";
 
 const [name, root, ...all] = process.argv.slice(2) as [string, string, ...string[]];

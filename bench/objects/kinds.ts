@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { Handlers, Self } from "../../objects/mod.ts";
+import type { Handlers, Self } from "../../cluster/services/objects/mod.ts";
 
 /** The number of recent entries that a journal keeps. */
 export const JOURNAL_KEEPS = 100;

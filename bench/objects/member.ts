@@ -3,7 +3,7 @@ import { appendFileSync } from "node:fs";
 import { readFile, writeFile } from "node:fs/promises";
 import { env } from "node:process";
 import { Cluster, listen, raft } from "../../mod.ts";
-import { exclusive, type Job, objects, once } from "../../objects/mod.ts";
+import { exclusive, type Job, objects, once } from "../../cluster/services/objects/mod.ts";
 import type { Settings } from "./fleet.ts";
 import { counter, document, journal, limit, pipe, room } from "./kinds.ts";
 import { forEachBelow, loadCommands } from "./load.ts";

@@ -7,10 +7,10 @@
 import { createServer } from "node:http";
 import { Hono } from "hono";
 import { Cluster, type JoinOptions, postgres } from "../../mod.ts";
-import { internalsOf } from "../../cluster/internals.ts";
-import { leaseLengthsOf } from "../../coordination/core/timing.ts";
+import { internalsOf } from "../../cluster/member/internals.ts";
+import { leaseLengthsOf } from "../../cluster/coordination/core/timing.ts";
 import { untilAborted } from "../../kit/scheduling/clock_waits.ts";
-import { exclusive, once } from "../../jobs/mod.ts";
+import { exclusive, once } from "../../cluster/services/jobs/mod.ts";
 import { serveCalls } from "../../tests/support/remote.ts";
 
 const RENDER_MS = 5;

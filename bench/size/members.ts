@@ -7,7 +7,7 @@ import { readdirSync } from "node:fs";
 import process from "node:process";
 import { setTimeout } from "node:timers/promises";
 import { Cluster, raft } from "../../mod.ts";
-import { objects } from "../../objects/mod.ts";
+import { objects } from "../../cluster/services/objects/mod.ts";
 import { serveCalls } from "../../tests/support/remote.ts";
 
 /** The settings that all members share. */

@@ -3,8 +3,8 @@
  *
  * @module
  */
-import { BACKUP_PROTOCOL, type Message } from "../../cluster/backup/protocol.ts";
-import type { BackupProgress } from "../../cluster/backup/types.ts";
+import { BACKUP_PROTOCOL, type Message } from "../../cluster/member/backup/protocol.ts";
+import type { BackupProgress } from "../../cluster/member/backup/types.ts";
 import type { MessageStream } from "../../transport/rpc/message_stream.ts";
 import { openInput } from "../backup_input.ts";
 import { describeProgress, openOutput, writing } from "../backup_output.ts";

@@ -4,11 +4,11 @@
  * @module
  */
 import { inspect } from "node:util";
-import type { ObjectListing } from "../../cluster/monitoring/inventory/gather.ts";
-import type { EncodedEntry } from "../../cluster/operator/protocol.ts";
+import type { ObjectListing } from "../../cluster/member/monitoring/inventory/gather.ts";
+import type { EncodedEntry } from "../../cluster/member/operator/protocol.ts";
 import { MAX_LISTED } from "../../dashboard/core/inventory.ts";
 import { shown } from "../../kit/pure/words.ts";
-import { decodeValue } from "../../store/values.ts";
+import { decodeValue } from "../../cluster/store/values.ts";
 import { Failure, type Outcome } from "../failure.ts";
 import type { Invocation } from "../invocation.ts";
 import { Operator } from "../member_connection.ts";

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { EncodedFailedTask, EncodedTask } from "../../cluster/operator/protocol.ts";
+import type { EncodedFailedTask, EncodedTask } from "../../cluster/member/operator/protocol.ts";
 import {
   bareNameOf,
   type BullmqQueueStatus,
@@ -18,7 +18,7 @@ import {
   sizeIfKnown,
 } from "../../dashboard/core/inventory_words.ts";
 import { counted, size } from "../../dashboard/core/words.ts";
-import { encodeData } from "../../messaging/queue/engine/data.ts";
+import { encodeData } from "../../cluster/services/queues/caller/data.ts";
 import { shown } from "../../kit/pure/words.ts";
 import { Failure, type Outcome } from "../failure.ts";
 import { PROGRAM } from "../grammar.ts";

@@ -5,15 +5,15 @@
  */
 import { realpath } from "node:fs/promises";
 import { dirname } from "node:path";
-import * as backups from "../../cluster/backup/salvage/salvage.ts";
-import { statePathsOf } from "../../cluster/backup/salvage/saved_state.ts";
+import * as backups from "../../cluster/member/backup/salvage/salvage.ts";
+import { statePathsOf } from "../../cluster/member/backup/salvage/saved_state.ts";
 import {
   findSource,
   isStoreFile,
   omittedSources,
   pathOf,
   type Source,
-} from "../../cluster/backup/salvage/sources.ts";
+} from "../../cluster/member/backup/salvage/sources.ts";
 import { describeProgress, openOutput, writing } from "../backup_output.ts";
 import { Failure, type Outcome } from "../failure.ts";
 import { PROGRAM } from "../grammar.ts";

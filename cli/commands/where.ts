@@ -1,5 +1,5 @@
 import { toneOf } from "../../dashboard/core/reading.ts";
-import { partitioner } from "../../coordination/placement/partitioner.ts";
+import { partitioner } from "../../cluster/coordination/placement/partitioner.ts";
 import { Failure, type Outcome } from "../failure.ts";
 import type { Invocation } from "../invocation.ts";
 import { Remote } from "../remote.ts";

@@ -5,20 +5,20 @@
  * @module
  */
 import * as runtimeModule from "../create_runtime.ts";
-import { preloadRuntime } from "../lifecycle.ts";
+import { preloadRuntime } from "../local_lifecycle.ts";
 import { assert } from "@std/assert";
 import { Streams } from "../../kit/pure/prng.ts";
 import { PersistentStorage } from "../../sim/cluster/persistent_storage.ts";
 import { Cluster } from "../cluster.ts";
-import { coordination } from "../../coordination/coordination.ts";
+import { coordination } from "../coordination/coordination.ts";
 import type { ClusterOptions } from "../options.ts";
-import { RaftStrategy, type RaftStrategyOptions } from "../../coordination/raft/raft_strategy.ts";
-import { GossipStrategy } from "../../coordination/gossip/gossip_strategy.ts";
-import { MemoryStorage } from "../../coordination/storage/member_storage.ts";
-import { EVENT_TYPES } from "../monitoring/event_map.ts";
-import { SimNetwork } from "../../coordination/memory/network.ts";
-import { SimProcess } from "../../coordination/memory/process.ts";
-import { VirtualTime } from "../../coordination/memory/virtual_time.ts";
+import { RaftStrategy, type RaftStrategyOptions } from "../coordination/raft/raft_strategy.ts";
+import { GossipStrategy } from "../coordination/gossip/gossip_strategy.ts";
+import { MemoryStorage } from "../coordination/storage/member_storage.ts";
+import { EVENT_TYPES } from "../member/monitoring/event_map.ts";
+import { SimNetwork } from "../coordination/memory/network.ts";
+import { SimProcess } from "../coordination/memory/process.ts";
+import { VirtualTime } from "../coordination/memory/virtual_time.ts";
 import { withThread } from "../thread/join.ts";
 
 preloadRuntime(runtimeModule);

@@ -1,20 +1,20 @@
 // @ts-nocheck: test code
 import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { describe, it } from "node:test";
-import { MAX_PROTOCOL } from "../../coordination/core/levels.ts";
-import { MESSAGES } from "../../coordination/codec.ts";
+import { MAX_PROTOCOL } from "../coordination/core/levels.ts";
+import { MESSAGES } from "../coordination/codec.ts";
 import { Streams } from "../../kit/pure/prng.ts";
 import { filesOn } from "../../raft/wal/_harness_files.ts";
 import { SimDisk } from "../../sim/disk/disk.ts";
 import { Protocols } from "../../transport/protocols/protocols.ts";
 import { Cluster } from "../cluster.ts";
-import { profile } from "../../coordination/core/_harness.ts";
-import { ClusterError } from "../../coordination/errors.ts";
-import { internalsOf } from "../internals.ts";
-import { DiskStorage } from "../../coordination/storage/disk_storage.ts";
+import { profile } from "../coordination/core/_harness.ts";
+import { ClusterError } from "../coordination/errors.ts";
+import { internalsOf } from "../member/internals.ts";
+import { DiskStorage } from "../coordination/storage/disk_storage.ts";
 import { JsonRpc } from "../../transport/rpc/json/json_rpc.ts";
 import { secured } from "../../transport/rpc/secret.ts";
-import { SimProcess } from "../../coordination/memory/process.ts";
+import { SimProcess } from "../coordination/memory/process.ts";
 import { addrOf, ledBy, Machines } from "./_harness.ts";
 
 /** A program on machine z that speaks to the controller. */

@@ -2,7 +2,7 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { describe, it } from "node:test";
 import type { Discovery } from "../../discovery/discovery.ts";
-import { ClusterError } from "../../coordination/errors.ts";
+import { ClusterError } from "../coordination/errors.ts";
 import { addrOf, assertSays, ledBy, Machines } from "./_harness.ts";
 
 const addrs = (names: string) => [...names].map(addrOf);

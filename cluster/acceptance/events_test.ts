@@ -1,10 +1,10 @@
 // @ts-nocheck: test code
 import { describe, it } from "node:test";
 import { assert, assertEquals } from "@std/assert";
-import { GOSSIP } from "../../coordination/embedded.ts";
-import { inMemory } from "../../coordination/memory/memory.ts";
+import { GOSSIP } from "../coordination/embedded.ts";
+import { inMemory } from "../coordination/memory/memory.ts";
 import { Cluster, type ClusterEventMap, type JoinOptions, memory } from "../mod.ts";
-import { EVENT_TYPES } from "../monitoring/event_map.ts";
+import { EVENT_TYPES } from "../member/monitoring/event_map.ts";
 
 /** A settled cluster whose members record their events. */
 async function recorded(names: string, options: JoinOptions = {}, coordination = memory()) {

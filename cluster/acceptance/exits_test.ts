@@ -1,9 +1,9 @@
 // @ts-nocheck: test code
 import { assert, assertEquals } from "@std/assert";
 import { describe, it } from "node:test";
-import { announceExit } from "../../coordination/exits.ts";
-import { clusterOf, range } from "../../store/_harness.ts";
-import { runtimeOf } from "../../store/wal/_harness.ts";
+import { announceExit } from "../coordination/exits.ts";
+import { clusterOf, range } from "../store/_harness.ts";
+import { runtimeOf } from "../store/wal/_harness.ts";
 
 describe("an announced exit", () => {
   for (const isController of [false, true]) {

@@ -1,16 +1,16 @@
 // @ts-nocheck: test code
 import { assert, assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { describe, it } from "node:test";
-import { GOSSIP } from "../../coordination/embedded.ts";
-import { inMemory } from "../../coordination/memory/memory.ts";
+import { GOSSIP } from "../coordination/embedded.ts";
+import { inMemory } from "../coordination/memory/memory.ts";
 import { assert as assertInvariant } from "../../kit/pure/assert.ts";
-import { channel, queue } from "../../messaging/mod.ts";
+import { channel, queue } from "../services/messaging.ts";
 import { Cluster, ClusterError, memory } from "../../mod.ts";
-import { exclusive, objects } from "../../objects/mod.ts";
-import { EXECUTE, REPLICATE } from "../../store/wire/methods.ts";
+import { exclusive, objects } from "../services/objects/mod.ts";
+import { EXECUTE, REPLICATE } from "../store/wire/methods.ts";
 import { jsonMethod } from "../../transport/rpc/method.ts";
-import { engineInternalsOf, internalsOf } from "../internals.ts";
-import { monitorOf } from "../monitoring/status/monitor.ts";
+import { engineInternalsOf, internalsOf } from "../member/internals.ts";
+import { monitorOf } from "../member/monitoring/status/monitor.ts";
 import { closeAfterSignal } from "../start/signals.ts";
 
 const BROKEN = jsonMethod("broken", "data");

@@ -1,14 +1,14 @@
 // @ts-nocheck: test code
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { describe, it } from "node:test";
-import { eventually, needsEtcd, startEtcd } from "../../coordination/etcd/client/_harness.ts";
-import { decides, Members, settled } from "../../coordination/external/_harness.ts";
-import { needsPostgres, startPostgres } from "../../coordination/postgres/_harness.ts";
+import { eventually, needsEtcd, startEtcd } from "../coordination/etcd/client/_harness.ts";
+import { decides, Members, settled } from "../coordination/external/_harness.ts";
+import { needsPostgres, startPostgres } from "../coordination/postgres/_harness.ts";
 import { etcd, postgres, raft } from "../../mod.ts";
-import { exclusive } from "../../objects/mod.ts";
+import { exclusive } from "../services/objects/mod.ts";
 import { needs } from "../../tests/_needs.ts";
 import { Program } from "../../tests/support/program.ts";
-import { engineInternalsOf } from "../internals.ts";
+import { engineInternalsOf } from "../member/internals.ts";
 
 const SLOW = { timeout: 120_000 };
 const MAIN = new URL("./testdata/faulty_main.ts", import.meta.url);

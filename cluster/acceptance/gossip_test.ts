@@ -4,10 +4,10 @@ import { describe, it } from "node:test";
 import { freePorts } from "../../tests/_free_ports.ts";
 import { needs } from "../../tests/_needs.ts";
 import { Cluster } from "../cluster.ts";
-import { GOSSIP, gossip } from "../../coordination/embedded.ts";
-import { ClusterError } from "../../coordination/errors.ts";
+import { GOSSIP, gossip } from "../coordination/embedded.ts";
+import { ClusterError } from "../coordination/errors.ts";
 import type { JoinOptions } from "../join.ts";
-import { inMemory } from "../../coordination/memory/memory.ts";
+import { inMemory } from "../coordination/memory/memory.ts";
 
 const silent = { debug: () => {}, info: () => {}, warn: () => {}, error: () => {} };
 const led = (one: Cluster) => one.partitions.filter(({ leader }) => leader?.self).length;

@@ -2,7 +2,7 @@
 import { assert, assertEquals } from "@std/assert";
 import { describe, it } from "node:test";
 import { Cluster } from "../cluster.ts";
-import { memory, type MemoryCoordination } from "../../coordination/memory/memory.ts";
+import { memory, type MemoryCoordination } from "../coordination/memory/memory.ts";
 import { seeded } from "../../kit/pure/_harness_seeded.ts";
 import { Machines, namesOf } from "./_harness.ts";
 

@@ -7,7 +7,7 @@ import { describe, it } from "node:test";
 import { freePorts } from "../../tests/_free_ports.ts";
 import { needs } from "../../tests/_needs.ts";
 import { Cluster } from "../cluster.ts";
-import { raft } from "../../coordination/embedded.ts";
+import { raft } from "../coordination/embedded.ts";
 import type { JoinOptions } from "../join.ts";
 import { Program, thisRuntime } from "../../tests/support/program.ts";
 

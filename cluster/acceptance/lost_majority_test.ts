@@ -1,7 +1,7 @@
 // @ts-nocheck: test code
 import { assert, assertEquals, assertNotEquals, assertStringIncludes } from "@std/assert";
 import { describe, it } from "node:test";
-import { internalsOf } from "../internals.ts";
+import { internalsOf } from "../member/internals.ts";
 import { addrOf, Machines } from "./_harness.ts";
 
 describe("a majority", () => {

@@ -2,8 +2,8 @@
 import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { describe, it } from "node:test";
 import { Cluster } from "../cluster.ts";
-import { raft } from "../../coordination/embedded.ts";
-import { ClusterError } from "../../coordination/errors.ts";
+import { raft } from "../coordination/embedded.ts";
+import { ClusterError } from "../coordination/errors.ts";
 import { closeAfterSignal } from "../start/signals.ts";
 import { addrOf, ledBy, Machines, namesOf, type Running } from "./_harness.ts";
 

@@ -2,9 +2,9 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { describe, it } from "node:test";
 import { Cluster } from "../cluster.ts";
-import { ClusterError } from "../../coordination/errors.ts";
+import { ClusterError } from "../coordination/errors.ts";
 import type { Hooks } from "../hooks.ts";
-import { memory } from "../../coordination/memory/memory.ts";
+import { memory } from "../coordination/memory/memory.ts";
 import { ledBy, Machines, namesOf, untilAborted } from "./_harness.ts";
 
 /** Hooks that note their calls. While `isSlow`, a copy from somebody takes until `finish()`. */

@@ -1,10 +1,10 @@
 // @ts-nocheck: test code
 import { describe, it } from "node:test";
 import { assert, assertEquals, assertMatch } from "@std/assert";
-import { channel, queue } from "../../messaging/mod.ts";
-import { exclusive, once } from "../../jobs/mod.ts";
+import { channel, queue } from "../services/messaging.ts";
+import { exclusive, once } from "../services/jobs/mod.ts";
 import { median } from "../../kit/pure/median.ts";
-import { objects } from "../../objects/mod.ts";
+import { objects } from "../services/objects/mod.ts";
 import { assertSays, Machines, untilAborted } from "./_harness.ts";
 
 const CALLS = 120, COST_MS = 30;

@@ -1,9 +1,9 @@
 // @ts-nocheck: test code
 import { assert, assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { describe, it } from "node:test";
-import { exclusive, objects } from "../../objects/mod.ts";
-import { describeTwoMembers } from "../monitoring/cluster_warnings.ts";
-import { Log } from "../../coordination/core/_harness.ts";
+import { exclusive, objects } from "../services/objects/mod.ts";
+import { describeTwoMembers } from "../member/monitoring/cluster_warnings.ts";
+import { Log } from "../coordination/core/_harness.ts";
 import { addrOf, assertSays, ledBy, Machines } from "./_harness.ts";
 
 const LEASE_MS = 2_500;

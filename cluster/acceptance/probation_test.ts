@@ -1,7 +1,7 @@
 // @ts-nocheck: test code
 import { assert, assertEquals, assertStringIncludes, assertThrows } from "@std/assert";
 import { describe, it } from "node:test";
-import { gossip } from "../../coordination/embedded.ts";
+import { gossip } from "../coordination/embedded.ts";
 import { Cluster } from "../cluster.ts";
 import { Machines } from "./_harness.ts";
 

@@ -7,7 +7,7 @@ import { describe, it } from "node:test";
 import { needs } from "../../tests/_needs.ts";
 import { listen } from "../../transport/server/listen.ts";
 import { Cluster } from "../cluster.ts";
-import { raft } from "../../coordination/embedded.ts";
+import { raft } from "../coordination/embedded.ts";
 import { eventually, Program, thisRuntime } from "../../tests/support/program.ts";
 import { testTls } from "../http/_harness.ts";
 

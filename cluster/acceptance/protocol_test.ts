@@ -1,10 +1,10 @@
 // @ts-nocheck: test code
 import { assert, assertEquals, assertMatch, assertRejects, assertThrows } from "@std/assert";
 import { describe, it } from "node:test";
-import { GOSSIP } from "../../coordination/embedded.ts";
-import { inMemory } from "../../coordination/memory/memory.ts";
-import { levelOf } from "../../coordination/protocol.ts";
-import { engineInternalsOf } from "../internals.ts";
+import { GOSSIP } from "../coordination/embedded.ts";
+import { inMemory } from "../coordination/memory/memory.ts";
+import { levelOf } from "../coordination/protocol.ts";
+import { engineInternalsOf } from "../member/internals.ts";
 import { Cluster, ClusterError, memory } from "../mod.ts";
 import { Machines } from "./_harness.ts";
 import { RaftNode } from "../../raft/mod.ts";

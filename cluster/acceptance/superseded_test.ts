@@ -1,11 +1,11 @@
 // @ts-nocheck: test code
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { describe, it } from "node:test";
-import { generationTag } from "../../coordination/core/generation.ts";
-import { ClusterError } from "../../coordination/errors.ts";
+import { generationTag } from "../coordination/core/generation.ts";
+import { ClusterError } from "../coordination/errors.ts";
 import { runtimeOf } from "../../sim/cluster/process.ts";
-import { operation, REFUSED } from "../../store/core/operation.ts";
-import { EXECUTE, REPLICATE } from "../../store/wire/methods.ts";
+import { operation, REFUSED } from "../store/core/operation.ts";
+import { EXECUTE, REPLICATE } from "../store/wire/methods.ts";
 import { addrOf, assertSays, Machines, namesOf } from "./_harness.ts";
 
 const KEYS = Array.from({ length: 40 }, (_, i) => `order-${i}`);

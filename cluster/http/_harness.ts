@@ -9,7 +9,7 @@ import type { AddressInfo, Server, Socket } from "node:net";
 import type { Logger } from "../../kit/logger.ts";
 import { Cluster } from "../cluster.ts";
 import type { JoinOptions } from "../join.ts";
-import { memory, type MemoryCoordination } from "../../coordination/memory/memory.ts";
+import { memory, type MemoryCoordination } from "../coordination/memory/memory.ts";
 
 export const silent: Logger = { debug() {}, info() {}, warn() {}, error() {} };
 

@@ -8,15 +8,15 @@ import { abortable } from "@std/async";
 import { shown } from "../../kit/pure/words.ts";
 import { decodeText } from "../../kit/text.ts";
 import { timeout } from "../../kit/scheduling/system_timeouts.ts";
-import { parsePartition, type PartitionId } from "../../coordination/placement/partition_id.ts";
-import type { ClusterAdmin } from "../facade.ts";
-import type { MemberRuntime } from "../member_runtime.ts";
-import { assertConsensus } from "../../coordination/coordination.ts";
-import { ClusterError } from "../../coordination/errors.ts";
-import { operatorHost } from "../operator/host.ts";
+import { parsePartition, type PartitionId } from "../coordination/placement/partition_id.ts";
+import type { ClusterAdmin } from "../member/cluster_access.ts";
+import type { MemberRuntime } from "../member/member_runtime.ts";
+import { assertConsensus } from "../coordination/coordination.ts";
+import { ClusterError } from "../coordination/errors.ts";
+import { operatorHost } from "../member/operator/host.ts";
 import { hasBearerSecret } from "./bearer.ts";
 import type { ApiOptions } from "./limits.ts";
-import type { HttpContext } from "./http_context.ts";
+import type { HttpContext } from "../member/monitoring/monitoring_context.ts";
 import { loadModule } from "../../kit/load_module.ts";
 
 type Body = Readonly<Record<string, unknown>>;
@@ -75,8 +75,8 @@ export const ADMIN_OPERATIONS: Readonly<Record<string, AdminOperation>> = {
       if (typeof queue !== "string") refuse("queue", "the name of a queue", queue);
       if (typeof paused !== "boolean") refuse("paused", "true or false", paused);
       const { queueClientOf } = await loadModule(
-        "messaging/queue/engine/client",
-        () => import("../../messaging/queue/engine/client.ts"),
+        "cluster/services/queues/caller/queue_calls",
+        () => import("../services/queues/caller/queue_calls.ts"),
       );
       // Without a runtime there is no majority, which was refused before.
       assertConsensus(runtime!.coordination, "pause a queue");

@@ -5,9 +5,9 @@
  */
 import { Hono as App } from "hono";
 import type { Hono } from "../../transport/http2.ts";
-import { mountStatus } from "../monitoring/status/monitor.ts";
+import { mountStatus } from "../member/monitoring/status/monitor.ts";
 import { type ApiOptions, limitsOf } from "./limits.ts";
-import type { HttpContext } from "./http_context.ts";
+import type { HttpContext } from "../member/monitoring/monitoring_context.ts";
 import { ADMIN_OPERATIONS, handleAdminRequest } from "./admin.ts";
 import { notJoined, type Read, READS } from "./reads.ts";
 import { WatchStreams } from "./streams.ts";

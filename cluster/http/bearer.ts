@@ -1,4 +1,4 @@
-import type { ResolvedOptions } from "../resolved_options.ts";
+import type { ResolvedOptions } from "../member/resolved_options.ts";
 
 const encoder = new TextEncoder();
 

@@ -6,9 +6,9 @@
 import { abortable } from "@std/async";
 import { endToEnd } from "../../transport/server/headers.ts";
 import type { ClientTlsOptions } from "../../transport/http2/options.ts";
-import type { ClusterView, Member } from "../../coordination/view.ts";
-import type { ForwardOutcome } from "./counts.ts";
-import { directFetch } from "./direct_fetch.ts";
+import type { ClusterView, Member } from "../coordination/view.ts";
+import type { ForwardOutcome } from "../member/monitoring/counts.ts";
+import { directFetch } from "../member/routing/direct_fetch.ts";
 import { ReplayableBody } from "./replayable_body.ts";
 import {
   backoffMs,
@@ -18,7 +18,7 @@ import {
   pause,
   refusedAt,
   rootMessageOf,
-} from "./retry.ts";
+} from "../member/routing/retry.ts";
 
 /** Marks a request that was already forwarded. */
 const FORWARDED_HEADER = "x-cluster-forwarded";

@@ -6,17 +6,17 @@
 import { Hono as App } from "hono";
 import type { Registry } from "../../metrics/registry.ts";
 import { type Hono, metricsRoutes } from "../../metrics/routes.ts";
-import type { ClusterAdmin } from "../facade.ts";
-import type { MemberRuntime } from "../member_runtime.ts";
-import { engineInternalsOf } from "../internals.ts";
-import type { ResolvedOptions } from "../resolved_options.ts";
+import type { ClusterAdmin } from "../member/cluster_access.ts";
+import type { MemberRuntime } from "../member/member_runtime.ts";
+import { engineInternalsOf } from "../member/internals.ts";
+import type { ResolvedOptions } from "../member/resolved_options.ts";
 import { apiRoutes } from "./api.ts";
-import { clusterMetrics } from "../monitoring/metrics/cluster_metrics.ts";
-import { ClusterCounts } from "./counts.ts";
-import { metricsJson } from "./documents.ts";
+import { clusterMetrics } from "../member/monitoring/metrics/cluster_metrics.ts";
+import { ClusterCounts } from "../member/monitoring/counts.ts";
+import { metricsJson } from "../member/monitoring/documents.ts";
 import type { ApiOptions } from "./limits.ts";
-import type { HttpContext } from "./http_context.ts";
-import type { Engine } from "../../coordination/engine.ts";
+import type { HttpContext } from "../member/monitoring/monitoring_context.ts";
+import type { Engine } from "../coordination/engine.ts";
 import { forwarded } from "./forward.ts";
 
 /** The API, the metrics and `forward()` of one member. */

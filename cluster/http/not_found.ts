@@ -1,5 +1,5 @@
 import type { Context, Hono } from "hono";
-import type { ClusterCounts } from "./counts.ts";
+import type { ClusterCounts } from "../member/monitoring/counts.ts";
 
 /** Answers unknown paths below the API's mount point as JSON. */
 export function addNotFound(app: Hono, counts: Pick<ClusterCounts, "addRequest">): Hono {

@@ -12,9 +12,9 @@ import {
   partitionJson,
   perMember,
   roleOf,
-} from "./documents.ts";
-import { confirmedController } from "../monitoring/confirmed.ts";
-import type { HttpContext } from "./http_context.ts";
+} from "../member/monitoring/documents.ts";
+import { confirmedController } from "../member/monitoring/confirmed.ts";
+import type { HttpContext } from "../member/monitoring/monitoring_context.ts";
 
 /** Handles one route. */
 export type Read = (c: Context, context: HttpContext) => Response | Promise<Response>;

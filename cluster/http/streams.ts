@@ -4,14 +4,19 @@
  * @module
  */
 import type { Context } from "hono";
-import { backendOf } from "../../coordination/coordination.ts";
-import type { RuntimeContext } from "../runtime_context.ts";
-import type { ClusterEvent } from "../monitoring/event_map.ts";
-import type { ClusterView } from "../../coordination/view.ts";
+import { backendOf } from "../coordination/coordination.ts";
+import type { RuntimeContext } from "../member/runtime_context.ts";
+import type { ClusterEvent } from "../member/monitoring/event_map.ts";
+import type { ClusterView } from "../coordination/view.ts";
 import { eventStreamHeaders } from "../../dashboard/event_stream.ts";
-import type { HttpContext } from "./http_context.ts";
+import type { HttpContext } from "../member/monitoring/monitoring_context.ts";
 import { wholeNumber } from "./reads.ts";
-import { changeBetween, HEARTBEAT_MS, named, type TopologyMessage } from "./topology.ts";
+import {
+  changeBetween,
+  HEARTBEAT_MS,
+  named,
+  type TopologyMessage,
+} from "../member/routing/topology.ts";
 
 /** A subscriber that lags by this much gets a `gap` event, and its stream ends. */
 const MAX_BUFFERED_BYTES = 4 * 1024 * 1024;

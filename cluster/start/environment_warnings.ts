@@ -5,8 +5,8 @@ import {
   memberVariable,
   readVariable,
 } from "../../kit/environment.ts";
-import { backendOf } from "../../coordination/coordination.ts";
-import type { ResolvedOptions } from "../resolved_options.ts";
+import { backendOf } from "../coordination/coordination.ts";
+import type { ResolvedOptions } from "../member/resolved_options.ts";
 import { misspeltVariables } from "./misspelt_variables.ts";
 import { shown } from "../../kit/pure/words.ts";
 import { warnIfShort } from "../../kit/secrets.ts";

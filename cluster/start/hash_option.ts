@@ -1,4 +1,4 @@
-import type { PartitionHash } from "../../coordination/placement/partitioner.ts";
+import type { PartitionHash } from "../coordination/placement/partitioner.ts";
 import type { HashFamily } from "../../shard/hash/family.ts";
 import { fail } from "./option_checks.ts";
 

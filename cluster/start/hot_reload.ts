@@ -4,14 +4,14 @@
  *
  * @module
  */
-import { backendOf } from "../../coordination/coordination.ts";
+import { backendOf } from "../coordination/coordination.ts";
 import type { CallOptions } from "../../kit/calls.ts";
 import { systemClock } from "../../kit/clock.ts";
 import { within } from "../../kit/scheduling/clock_waits.ts";
 import { wordOf } from "../../kit/pure/words.ts";
-import type { ClusterAdmin } from "../facade.ts";
-import type { CloseOptions } from "../shutdown/request_drain.ts";
-import type { ResolvedOptions } from "../resolved_options.ts";
+import type { ClusterAdmin } from "../member/cluster_access.ts";
+import type { CloseOptions } from "../member/shutdown/request_drain.ts";
+import type { ResolvedOptions } from "../member/resolved_options.ts";
 import { startStep } from "./start_step.ts";
 
 export const DEFAULT_LISTEN = ":7946";

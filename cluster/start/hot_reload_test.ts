@@ -1,9 +1,9 @@
 // @ts-nocheck: test code
 import { assertEquals, assertRejects } from "@std/assert";
 import { describe, it } from "node:test";
-import { queue } from "../../messaging/mod.ts";
+import { queue } from "../services/messaging.ts";
 import { Cluster, listen } from "../../mod.ts";
-import { objects } from "../../objects/mod.ts";
+import { objects } from "../services/objects/mod.ts";
 import { freePorts } from "../../tests/_free_ports.ts";
 import { needs } from "../../tests/_needs.ts";
 

@@ -15,7 +15,7 @@ import { chmod, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { connect } from "node:net";
 import { networkInterfaces } from "node:os";
 import { join } from "node:path";
-import type { SupplementaryDiscovery } from "../../coordination/seeds/seed_list.ts";
+import type { SupplementaryDiscovery } from "../coordination/seeds/seed_list.ts";
 import { errorCode } from "../../kit/files/file_system.ts";
 import { hostPort, splitHostPort } from "../../kit/pure/ip.ts";
 import { trimOldest } from "../../kit/pure/trim_oldest.ts";

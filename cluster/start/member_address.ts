@@ -1,5 +1,5 @@
 import { NoAddressError } from "../../advertise/no_address_error.ts";
-import { reachableAt } from "../../coordination/environment.ts";
+import { reachableAt } from "../coordination/environment.ts";
 
 /** Options of {@link memberAddress}. */
 export interface MemberAddressOptions {

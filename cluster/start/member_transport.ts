@@ -2,7 +2,7 @@ import type { Clock } from "../../kit/clock.ts";
 import { LogThrottle } from "../../kit/logger.ts";
 import { secured, type SecuredTransport } from "../../transport/rpc/secret.ts";
 import type { Transport } from "../../transport/transport.ts";
-import type { ResolvedOptions } from "../resolved_options.ts";
+import type { ResolvedOptions } from "../member/resolved_options.ts";
 
 const REFUSAL_LOG_INTERVAL_MS = 10_000;
 

@@ -2,9 +2,9 @@
 import { assertEquals, assertMatch, assertRejects, assertThrows } from "@std/assert";
 import process from "node:process";
 import { describe, it } from "node:test";
-import { channel, queue } from "../../messaging/mod.ts";
+import { channel, queue } from "../services/messaging.ts";
 import { Cluster, gossip, memory, postgres, raft } from "../../mod.ts";
-import { exclusive, objects, once } from "../../objects/mod.ts";
+import { exclusive, objects, once } from "../services/objects/mod.ts";
 import { freePorts } from "../../tests/_free_ports.ts";
 import { needs } from "../../tests/_needs.ts";
 import { Program, thisRuntime } from "../../tests/support/program.ts";

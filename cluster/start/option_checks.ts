@@ -8,11 +8,11 @@ import { aliasedVariable } from "../../kit/environment.ts";
 import { hostPort, parseIp, splitHostPort } from "../../kit/pure/ip.ts";
 import { suggestion } from "../../kit/pure/nearest.ts";
 import { shown } from "../../kit/pure/words.ts";
-import type { Backend } from "../../coordination/coordination.ts";
-import type { MemberHooks } from "../hook_calls.ts";
-import type { MemberOptions, ResolvedOptions } from "../resolved_options.ts";
-import type { DataProvider } from "../handoff/provider.ts";
-import { type ClusterListeners, EVENT_TYPES } from "../monitoring/event_map.ts";
+import type { Backend } from "../coordination/coordination.ts";
+import type { MemberHooks } from "../member/hook_calls.ts";
+import type { MemberOptions, ResolvedOptions } from "../member/resolved_options.ts";
+import type { DataProvider } from "../member/handoff/provider.ts";
+import { type ClusterListeners, EVENT_TYPES } from "../member/monitoring/event_map.ts";
 
 type Unchecked = Partial<
   Pick<ResolvedOptions, "listeners" | "hooks" | "secret" | "provide" | "replicas">

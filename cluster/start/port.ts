@@ -6,7 +6,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { isLoopback, parseIp, splitHostPort } from "../../kit/pure/ip.ts";
 import type { KeepAlive } from "../../kit/keep_alive.ts";
-import { backendOf } from "../../coordination/coordination.ts";
+import { backendOf } from "../coordination/coordination.ts";
 import { DirectStreams } from "../../transport/direct/direct_streams.ts";
 import type { ClientTlsOptions } from "../../transport/http2.ts";
 import {
@@ -15,7 +15,7 @@ import {
   listenWith,
   type ServerTlsOptions,
 } from "../../transport/server/listen.ts";
-import type { ResolvedOptions } from "../resolved_options.ts";
+import type { ResolvedOptions } from "../member/resolved_options.ts";
 import { isClusterWorker } from "./cluster_worker.ts";
 import { listenHost } from "./listen_host.ts";
 

@@ -14,11 +14,17 @@ export async function preloadNetworking(tls: ClientTlsOptions | undefined): Prom
     loadModule("transport/conn/connector", () => import("../../transport/conn/connector.ts")),
     loadModule("transport/http1/client", () => import("../../transport/http1/client.ts")),
     loadClient({ ...tls && { tls }, usesTlsClient: false }),
-    loadModule("cluster/monitoring/status/gather", () => import("../monitoring/status/gather.ts")),
-    loadModule("cluster/monitoring/status/plans", () => import("../monitoring/status/plans.ts")),
     loadModule(
-      "messaging/queue/engine/client",
-      () => import("../../messaging/queue/engine/client.ts"),
+      "cluster/member/monitoring/status/gather",
+      () => import("../member/monitoring/status/gather.ts"),
+    ),
+    loadModule(
+      "cluster/member/monitoring/status/plans",
+      () => import("../member/monitoring/status/plans.ts"),
+    ),
+    loadModule(
+      "cluster/services/queues/caller/queue_calls",
+      () => import("../services/queues/caller/queue_calls.ts"),
     ),
   ]);
   await connectorFor(tls);

@@ -1,6 +1,6 @@
 import { aliasedVariable, memberVariable } from "../../kit/environment.ts";
 import { checkAcceptedSecrets, checkEncryption, checkSecret } from "../../kit/secrets.ts";
-import type { ResolvedOptions } from "../resolved_options.ts";
+import type { ResolvedOptions } from "../member/resolved_options.ts";
 
 type SecretOptions = Pick<ResolvedOptions, "secret" | "acceptedSecrets" | "encryption">;
 

@@ -5,15 +5,15 @@
  */
 import { isatty } from "node:tty";
 import { keepAliveDuring } from "../../kit/keep_alive.ts";
-import type { Closable } from "../facade.ts";
-import { backendOf } from "../../coordination/coordination.ts";
-import type { State } from "../../coordination/core/state.ts";
-import type { MemberEngine } from "../runtime_context.ts";
-import { internalsOf } from "../internals.ts";
-import { closeWithListeners } from "../shutdown/listener_drain.ts";
-import type { CloseOptions } from "../shutdown/request_drain.ts";
-import { awaitStandbyEnd } from "../shutdown/standby.ts";
-import { hasData, lastReplicaCount } from "../shutdown/successors.ts";
+import type { Closable } from "../member/cluster_access.ts";
+import { backendOf } from "../coordination/coordination.ts";
+import type { State } from "../coordination/core/state.ts";
+import type { MemberEngine } from "../member/runtime_context.ts";
+import { internalsOf } from "../member/internals.ts";
+import { closeWithListeners } from "../member/shutdown/listener_drain.ts";
+import type { CloseOptions } from "../member/shutdown/request_drain.ts";
+import { awaitStandbyEnd } from "../member/shutdown/standby.ts";
+import { hasData, lastReplicaCount } from "../member/shutdown/successors.ts";
 import { raise } from "./raise.ts";
 import {
   addMemberListener,

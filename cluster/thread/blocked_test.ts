@@ -1,10 +1,10 @@
 // @ts-nocheck: test code
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { describe, it } from "node:test";
-import { channel, queue } from "../../messaging/mod.ts";
-import { exclusive, objects, once } from "../../objects/mod.ts";
+import { channel, queue } from "../services/messaging.ts";
+import { exclusive, objects, once } from "../services/objects/mod.ts";
 import { Machines, untilAborted } from "../acceptance/_harness.ts";
-import { engineInternalsOf } from "../internals.ts";
+import { engineInternalsOf } from "../member/internals.ts";
 
 /** `busy` leads everything. */
 async function three(options = {}) {

@@ -1,9 +1,9 @@
 // @ts-nocheck: test code
 import { assertEquals, assertRejects } from "@std/assert";
 import { describe, it } from "node:test";
-import { ClusterError } from "../../coordination/errors.ts";
-import { channel, queue } from "../../messaging/mod.ts";
-import { elect, exclusive, objects } from "../../objects/mod.ts";
+import { ClusterError } from "../coordination/errors.ts";
+import { channel, queue } from "../services/messaging.ts";
+import { elect, exclusive, objects } from "../services/objects/mod.ts";
 import { Machines } from "../acceptance/_harness.ts";
 import { Bridge } from "./bridge/bridge.ts";
 

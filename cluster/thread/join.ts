@@ -3,12 +3,12 @@
  *
  * @module
  */
-import { backendOf } from "../../coordination/coordination.ts";
+import { backendOf } from "../coordination/coordination.ts";
 import { memberVariable } from "../../kit/environment.ts";
 import { assertBoolean, assertRange } from "../../kit/pure/arguments.ts";
 import { checkClientTls } from "../../transport/tls/credentials.ts";
 import { CREATE_LIFECYCLE, type CreateLifecycle } from "../member_lifecycle.ts";
-import type { ResolvedOptions } from "../resolved_options.ts";
+import type { ResolvedOptions } from "../member/resolved_options.ts";
 import { warnAboutEnvironment } from "../start/environment_warnings.ts";
 import { seedsOf } from "../start/option_checks.ts";
 import { closeOnSignals } from "../start/signals.ts";

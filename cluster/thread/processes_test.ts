@@ -2,14 +2,14 @@
 import { assert, assertEquals, assertMatch, assertRejects, assertThrows } from "@std/assert";
 import { describe, it } from "node:test";
 import { fileURLToPath } from "node:url";
-import { needsEtcd, startEtcd } from "../../coordination/etcd/client/_harness.ts";
-import { needsPostgres, startPostgres } from "../../coordination/postgres/_harness.ts";
+import { needsEtcd, startEtcd } from "../coordination/etcd/client/_harness.ts";
+import { needsPostgres, startPostgres } from "../coordination/postgres/_harness.ts";
 import { Cluster, postgres, raft } from "../../mod.ts";
-import { exclusive } from "../../objects/mod.ts";
+import { exclusive } from "../services/objects/mod.ts";
 import { needs } from "../../tests/_needs.ts";
 import { temporaryDirectory } from "../../tests/released/fixtures.ts";
 import { Program } from "../../tests/support/program.ts";
-import { engineInternalsOf } from "../internals.ts";
+import { engineInternalsOf } from "../member/internals.ts";
 
 const SLOW = { timeout: 180_000 };
 const file = (name) => new URL(`./testdata/${name}_main.ts`, import.meta.url);

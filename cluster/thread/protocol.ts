@@ -3,26 +3,26 @@
  *
  * @module
  */
-import type { Command, Outcome } from "../../coordination/core/commands.ts";
-import type { Held, Tier } from "../../coordination/leaderships.ts";
-import type { MemberId } from "../../coordination/core/state.ts";
-import type { Returned } from "../../coordination/engine.ts";
-import type { ShutdownStage } from "../../coordination/shutdown_work.ts";
+import type { Command, Outcome } from "../coordination/core/commands.ts";
+import type { Held, Tier } from "../coordination/leaderships.ts";
+import type { MemberId } from "../coordination/core/state.ts";
+import type { Returned } from "../coordination/engine.ts";
+import type { ShutdownStage } from "../coordination/shutdown_work.ts";
 import type { Discovery } from "../../discovery/discovery.ts";
 import type { CallOptions } from "../../kit/calls.ts";
 import type { LogFields, Logger } from "../../kit/logger.ts";
 import type { ClientTlsOptions, TlsCredentials } from "../../transport/http2/options.ts";
-import type { DataProvider } from "../handoff/provider.ts";
-import type { MemberHooks } from "../hook_calls.ts";
-import type { ForwardOutcome } from "../http/counts.ts";
-import type { ClusterEvent } from "../monitoring/event_map.ts";
-import type { ClusterHealth } from "../monitoring/health.ts";
-import type { MemberOptions } from "../resolved_options.ts";
+import type { DataProvider } from "../member/handoff/provider.ts";
+import type { MemberHooks } from "../member/hook_calls.ts";
+import type { ForwardOutcome } from "../member/monitoring/counts.ts";
+import type { ClusterEvent } from "../member/monitoring/event_map.ts";
+import type { ClusterHealth } from "../member/monitoring/health.ts";
+import type { MemberOptions } from "../member/resolved_options.ts";
 import type { Interface } from "./bridge/stubs.ts";
 import type { RelayedFetch } from "./http.ts";
 import type { MetricHead, MetricSample } from "./metrics.ts";
 import type { StatePatch } from "./state_patch.ts";
-import type { Coordination } from "../../coordination/coordination.ts";
+import type { Coordination } from "../coordination/coordination.ts";
 
 /** How often each side renews what it shows in shared memory. */
 export const HEARTBEAT_MS = 50;

@@ -6,12 +6,12 @@
  *
  * @module
  */
-import type { Endpoint, Engine, Returned } from "../../coordination/engine.ts";
-import { StoreEndpoint, type Stores } from "../../store/client/endpoint.ts";
-import type { ReadResult, ReadSettings } from "../../store/client/operations.ts";
-import type { StoreContext } from "../../store/client/member.ts";
-import { ReadPacer } from "../../store/client/read_pacer.ts";
-import { MAX_SKEW_MS } from "../../store/core/clock_vote.ts";
+import type { Endpoint, Engine, Returned } from "../coordination/engine.ts";
+import { StoreEndpoint, type Stores } from "../store/caller/endpoint.ts";
+import type { ReadResult, ReadSettings } from "../store/caller/operations.ts";
+import type { StoreContext } from "../store/caller/member.ts";
+import { ReadPacer } from "../store/caller/read_pacer.ts";
+import { MAX_SKEW_MS } from "../store/core/clock_vote.ts";
 import { COUNTER, type SharedMemory, stripeOf, STRIPES, TIME } from "./shared_memory.ts";
 
 const MAX_BYTES = 8 * 1024 * 1024;

@@ -1,7 +1,7 @@
 // @ts-nocheck: test code
 import { assertEquals } from "@std/assert";
 import { describe, it } from "node:test";
-import { MAX_SKEW_MS } from "../../store/core/clock_vote.ts";
+import { MAX_SKEW_MS } from "../store/core/clock_vote.ts";
 import { ReadCache } from "./read_cache.ts";
 import { COUNTER, SharedMemory, TIME } from "./shared_memory.ts";
 

@@ -1,5 +1,5 @@
-import { backendOf, coordination } from "../../coordination/coordination.ts";
-import type { Endpoint } from "../../coordination/engine.ts";
+import { backendOf, coordination } from "../coordination/coordination.ts";
+import type { Endpoint } from "../coordination/engine.ts";
 import { detached } from "../../kit/context.ts";
 import { microtask } from "../../kit/scheduling/microtask.ts";
 import type { EngineThread, ThreadOptions } from "./application/thread.ts";

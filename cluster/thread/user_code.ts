@@ -3,20 +3,20 @@
  *
  * @module
  */
-import type { Held } from "../../coordination/leaderships.ts";
-import type { PartitionId } from "../../coordination/placement/partition_id.ts";
-import type { Member } from "../../coordination/view.ts";
+import type { Held } from "../coordination/leaderships.ts";
+import type { PartitionId } from "../coordination/placement/partition_id.ts";
+import type { Member } from "../coordination/view.ts";
 import type { CallOptions } from "../../kit/calls.ts";
 import type { Clock } from "../../kit/clock.ts";
 import { pauseAtMost, untilAborted } from "../../kit/scheduling/clock_waits.ts";
-import type { ClusterReader } from "../facade.ts";
-import { type DataEntry, INCOMPLETE_IMPORT } from "../handoff/provider.ts";
-import type { MemberHooks } from "../hook_calls.ts";
-import type { ResolvedOptions } from "../resolved_options.ts";
+import type { ClusterReader } from "../member/cluster_access.ts";
+import { type DataEntry, INCOMPLETE_IMPORT } from "../member/handoff/provider.ts";
+import type { MemberHooks } from "../member/hook_calls.ts";
+import type { ResolvedOptions } from "../member/resolved_options.ts";
 import { type Emit, emitted } from "./bridge/streams.ts";
 import type { Interface } from "./bridge/stubs.ts";
 import { type EngineConfig, HEARTBEAT_MS } from "./protocol.ts";
-import { callbackAbortController } from "../../coordination/callback_signal.ts";
+import { callbackAbortController } from "../coordination/callback_signal.ts";
 
 /** Entries cross in batches, since each round trip may wait for a busy event loop. */
 const BATCH_BYTES = 256 * 1024;

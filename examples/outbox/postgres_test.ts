@@ -1,9 +1,9 @@
 // @ts-nocheck: test code
 import { assert, assertEquals } from "@std/assert";
 import { describe, it } from "node:test";
-import { createClient } from "../../client/mod.ts";
-import { listenablePorts } from "../../coordination/etcd/client/_harness.ts";
-import { needsPostgres, startPostgres } from "../../coordination/postgres/_harness.ts";
+import { createClient } from "../../cluster/client/mod.ts";
+import { listenablePorts } from "../../cluster/coordination/etcd/client/_harness.ts";
+import { needsPostgres, startPostgres } from "../../cluster/coordination/postgres/_harness.ts";
 import { eventually, Program } from "../../tests/support/program.ts";
 
 const BLOCKED = "FROM pg_stat_activity WHERE wait_event = 'advisory'";

@@ -2,7 +2,7 @@
 import { assertEquals } from "@std/assert";
 import process from "node:process";
 import { after, describe, it } from "node:test";
-import { createClient } from "../../client/mod.ts";
+import { createClient } from "../../cluster/client/mod.ts";
 import { Connection } from "../../tests/support/app/connection.ts";
 import { startCopies } from "../../tests/support/app/copies.ts";
 import { openSocket } from "../../tests/support/app/visitors.ts";

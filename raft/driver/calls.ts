@@ -28,7 +28,7 @@ import {
   validateAddresses,
 } from "./change_check.ts";
 import { BARRIER_DATA, CommandEncoder, encodeCommand } from "./command.ts";
-import type { Engine, PendingTransfer } from "./engine.ts";
+import type { Engine, PendingTransfer } from "./node_runtime.ts";
 import { LostResult } from "./lost_result.ts";
 import type { Committed, Pending, ProposalSink } from "./pending.ts";
 import { failProposal } from "./proposals.ts";

@@ -19,7 +19,7 @@ import {
 } from "./call_options.ts";
 import type { MemberChange } from "../core/contract.ts";
 import { Calls } from "../driver/calls.ts";
-import { Engine } from "../driver/engine.ts";
+import { Engine } from "../driver/node_runtime.ts";
 import { closeResources } from "../driver/close_resources.ts";
 import type { Committed } from "../driver/pending.ts";
 import type { Index, NodeId, SnapshotMeta } from "../core/entry.ts";

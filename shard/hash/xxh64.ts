@@ -1,4 +1,4 @@
-import { engine, STATE_BYTES } from "./_engine.ts";
+import { engine, STATE_BYTES } from "./_kernel.ts";
 import type { HashFamily, HashStream } from "./family.ts";
 
 class Xxh64Stream implements HashStream {

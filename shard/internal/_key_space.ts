@@ -1,5 +1,5 @@
 import { misuse, withDefaults } from "../../kit/pure/options.ts";
-import { type Engine, engine } from "../hash/_engine.ts";
+import { type Engine, engine } from "../hash/_kernel.ts";
 import type { HashFamily } from "../hash/family.ts";
 import { xxh64 } from "../hash/xxh64.ts";
 import { NotEnoughNodesError } from "../errors.ts";

@@ -5,7 +5,7 @@ import { filterTokens, mergeTokens, RingTable, sortTokens } from "./_ring_table.
 import { compareNames } from "../../kit/pure/names.ts";
 import { type Roster, spread } from "./_roster.ts";
 import { makeTokens, tokenCount, tokenCounts } from "./_tokens.ts";
-import type { Engine } from "../hash/_engine.ts";
+import type { Engine } from "../hash/_kernel.ts";
 import type { LookupKey } from "../key.ts";
 import type { Node } from "../node.ts";
 import type { Locator, LookupOptions, Placement } from "../placement.ts";

@@ -1,6 +1,6 @@
 import type { KeySpace } from "./_key_space.ts";
 import type { Roster } from "./_roster.ts";
-import { TOKENS_PER_CALL } from "../hash/_engine.ts";
+import { TOKENS_PER_CALL } from "../hash/_kernel.ts";
 import type { HashStream } from "../hash/family.ts";
 
 /** High and low words of tokens. */

@@ -1,4 +1,4 @@
-import { type ClusterSummary, isAfter } from "../../coordination/core/bootstrap/hello.ts";
+import { type ClusterSummary, isAfter } from "../../cluster/coordination/core/bootstrap/hello.ts";
 import { type Process, summaryOf } from "./process.ts";
 
 /** Maximum time that two clusters may appear active, until members of the lost one notice. */

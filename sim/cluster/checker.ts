@@ -1,5 +1,5 @@
-import { memberOf, type State } from "../../coordination/core/state.ts";
-import { versionAt } from "../../coordination/core/versions.ts";
+import { memberOf, type State } from "../../cluster/coordination/core/state.ts";
+import { versionAt } from "../../cluster/coordination/core/versions.ts";
 import { BootstrapChecker } from "./bootstraps.ts";
 import { PARTITIONS, type Process } from "./process.ts";
 import { StateChecker } from "./states.ts";

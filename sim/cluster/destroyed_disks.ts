@@ -1,5 +1,5 @@
-import { nameOf } from "../../coordination/core/state.ts";
-import { replicaId } from "../../store/server/assignments.ts";
+import { nameOf } from "../../cluster/coordination/core/state.ts";
+import { replicaId } from "../../cluster/store/server/assignments.ts";
 import { replicaOf } from "./process.ts";
 import type { ClusterWorld } from "./world.ts";
 

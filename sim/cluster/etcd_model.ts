@@ -4,20 +4,20 @@
  *
  * @module
  */
-import type { SimProcess } from "../../coordination/memory/process.ts";
-import type { VirtualTime } from "../../coordination/memory/virtual_time.ts";
+import type { SimProcess } from "../../cluster/coordination/memory/process.ts";
+import type { VirtualTime } from "../../cluster/coordination/memory/virtual_time.ts";
 import {
   type Change,
   KeyValueError,
   sameValue,
   type Swap,
-} from "../../coordination/external/key_value.ts";
+} from "../../cluster/coordination/external/key_value.ts";
 import type {
   EtcdClient,
   Range,
   RangeResult,
   Watch,
-} from "../../coordination/etcd/client/etcd_client.ts";
+} from "../../cluster/coordination/etcd/client/etcd_client.ts";
 import { abortable } from "@std/async";
 import type { Prng } from "../../kit/pure/prng.ts";
 

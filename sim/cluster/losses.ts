@@ -1,5 +1,5 @@
-import type { PartitionRecord, State } from "../../coordination/core/state.ts";
-import { replicaId } from "../../store/server/assignments.ts";
+import type { PartitionRecord, State } from "../../cluster/coordination/core/state.ts";
+import { replicaId } from "../../cluster/store/server/assignments.ts";
 import { type Process, replicaOf } from "./process.ts";
 import type { ModelStorage } from "./database/model.ts";
 

@@ -7,7 +7,7 @@
 import type { ClusterOptions } from "../../cluster/options.ts";
 import { untilAborted } from "../../kit/scheduling/clock_waits.ts";
 import type { Prng } from "../../kit/pure/prng.ts";
-import { exclusive } from "../../jobs/mod.ts";
+import { exclusive } from "../../cluster/services/jobs/mod.ts";
 import { type Process, sleep, TIMES } from "./process.ts";
 import { EVICT_AFTER_MS, KEYS, ProgressChecks, Violation } from "./progress_checks.ts";
 import type { Workload } from "./scenario.ts";

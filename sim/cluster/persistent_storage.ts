@@ -2,8 +2,8 @@ import type {
   MemberIdentity,
   MemberStorage,
   RaftStores,
-} from "../../coordination/storage/member_storage.ts";
-import { SupersededError } from "../../coordination/faults.ts";
+} from "../../cluster/coordination/storage/member_storage.ts";
+import { SupersededError } from "../../cluster/coordination/faults.ts";
 import { MemoryLogStore, MemorySnapshotStore } from "../../raft/mod.ts";
 import { DataDisk } from "./store/data_disk.ts";
 

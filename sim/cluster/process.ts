@@ -1,13 +1,13 @@
-import type { State } from "../../coordination/core/state.ts";
-import type { MemberRuntime } from "../../cluster/member_runtime.ts";
-import { engineInternalsOf, internalsOf } from "../../cluster/internals.ts";
+import type { State } from "../../cluster/coordination/core/state.ts";
+import type { MemberRuntime } from "../../cluster/member/member_runtime.ts";
+import { engineInternalsOf, internalsOf } from "../../cluster/member/internals.ts";
 import type { Cluster } from "../../cluster/mod.ts";
-import type { LocalReplica } from "../../store/server/replicas.ts";
-import type { ClusterSummary } from "../../coordination/core/bootstrap/hello.ts";
-import type { RaftStrategy } from "../../coordination/raft/raft_strategy.ts";
-import type { Strategy } from "../../coordination/strategy.ts";
-import type { SimProcess } from "../../coordination/memory/process.ts";
-import { partitioner } from "../../coordination/placement/mod.ts";
+import type { LocalReplica } from "../../cluster/store/server/replicas.ts";
+import type { ClusterSummary } from "../../cluster/coordination/core/bootstrap/hello.ts";
+import type { RaftStrategy } from "../../cluster/coordination/raft/raft_strategy.ts";
+import type { Strategy } from "../../cluster/coordination/strategy.ts";
+import type { SimProcess } from "../../cluster/coordination/memory/process.ts";
+import { partitioner } from "../../cluster/coordination/placement/mod.ts";
 
 /** A running or stopped member process. */
 export interface Process {

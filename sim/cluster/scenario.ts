@@ -3,15 +3,15 @@
  *
  * @module
  */
-import type { State } from "../../coordination/core/state.ts";
+import type { State } from "../../cluster/coordination/core/state.ts";
 import type { ClusterOptions } from "../../cluster/options.ts";
-import type { Strategy, StrategyOptions } from "../../coordination/strategy.ts";
+import type { Strategy, StrategyOptions } from "../../cluster/coordination/strategy.ts";
 import type { Prng, Streams } from "../../kit/pure/prng.ts";
 import type { ClusterBug } from "../planted/cluster.ts";
 import type { Process } from "./process.ts";
 import type { ClusterWorld, Slot } from "./world.ts";
-import type { SimulatedHost } from "../../coordination/coordination.ts";
-import type { SimProcess } from "../../coordination/memory/process.ts";
+import type { SimulatedHost } from "../../cluster/coordination/coordination.ts";
+import type { SimProcess } from "../../cluster/coordination/memory/process.ts";
 
 /** An application on all members of one world, with its checks. A returned string is a violation. */
 export interface Workload {

@@ -1,4 +1,4 @@
-import type { State } from "../../coordination/core/state.ts";
+import type { State } from "../../cluster/coordination/core/state.ts";
 import type { Prng } from "../../kit/pure/prng.ts";
 import type { Process } from "./process.ts";
 import type { Workload } from "./scenario.ts";

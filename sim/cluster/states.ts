@@ -1,5 +1,9 @@
-import { memberOf, type PartitionRecord, type State } from "../../coordination/core/state.ts";
-import { replicaId } from "../../store/server/assignments.ts";
+import {
+  memberOf,
+  type PartitionRecord,
+  type State,
+} from "../../cluster/coordination/core/state.ts";
+import { replicaId } from "../../cluster/store/server/assignments.ts";
 import { loadsErasedCopy } from "./losses.ts";
 import { type Process, replicaOf } from "./process.ts";
 

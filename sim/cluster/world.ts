@@ -1,8 +1,8 @@
-import type { State } from "../../coordination/core/state.ts";
+import type { State } from "../../cluster/coordination/core/state.ts";
 import type { Cluster } from "../../cluster/mod.ts";
-import { SimNetwork } from "../../coordination/memory/network.ts";
-import { SimProcess } from "../../coordination/memory/process.ts";
-import { VirtualTime } from "../../coordination/memory/virtual_time.ts";
+import { SimNetwork } from "../../cluster/coordination/memory/network.ts";
+import { SimProcess } from "../../cluster/coordination/memory/process.ts";
+import { VirtualTime } from "../../cluster/coordination/memory/virtual_time.ts";
 import { latestFailedAssertion } from "../../kit/pure/assert.ts";
 import { type Prng, Streams } from "../../kit/pure/prng.ts";
 import { checkMajorityLost } from "./bootstraps.ts";

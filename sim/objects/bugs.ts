@@ -3,68 +3,68 @@ import { bug, type ClusterBug } from "../planted/cluster.ts";
 /** Bugs that the scenario `objects` must find. */
 export const objectBugs: readonly ClusterBug[] = [
   bug("response-before-commit", "Responses and messages do not wait for the commit.", [
-    "objects/owner/activation.ts",
+    "cluster/services/objects/owner/activation.ts",
     "this.#barrier?.isDone === false",
     "false",
   ]),
   bug("lease-unchecked", "An owner runs events without checking its lease.", [
-    "objects/owner/owned_partition.ts",
+    "cluster/services/objects/owner/owned_partition.ts",
     "this.#options.engine.leaderships.epochOf(this.partition) === this.token",
     "true",
   ]),
   bug("unknown-counts-as-saved", "A change whose leader epoch ended counts as committed.", [
-    "objects/owner/write_barrier.ts",
+    "cluster/services/objects/owner/write_barrier.ts",
     'if (!outcome) this.#failed("elsewhere");',
     "if (!outcome && !this.#activation.isGone) this.#committed();",
   ]),
   bug("turn-not-atomic", "Each write of a turn is a change of its own.", [
-    "objects/owner/write_barrier.ts",
+    "cluster/services/objects/owner/write_barrier.ts",
     "this.#partition.data!.append(this.#writer, [...change.sets], growthBytes)",
     "[...change.sets].map((one) => this.#partition.data!.append(this.#writer, [one], 0)).pop()!",
   ]),
   bug(
     "restart-before-commit",
     "An object restarts while a write of its last activation is in flight.",
-    ["objects/owner/slot.ts", "if (this.uncommittedWrites > 0)", "if (false)"],
+    ["cluster/services/objects/owner/slot.ts", "if (this.uncommittedWrites > 0)", "if (false)"],
   ),
   bug("repeat-every-request", "A gateway repeats a call whose owner was lost.", [
-    "objects/gateway/route.ts",
+    "cluster/services/objects/gateway/route.ts",
     " && pending.isIdempotent",
     "",
   ]),
   bug("unknown-as-not-done", "A call whose owner was lost reports not-done.", [
-    "objects/gateway/route.ts",
+    "cluster/services/objects/gateway/route.ts",
     '"ownerLost", true)',
     '"ownerLost", false)',
   ]),
   bug("no-resend", "Unfinished messages are not resent to the next owner.", [
-    "objects/gateway/route.ts",
+    "cluster/services/objects/gateway/route.ts",
     "socket.resend(from.link)",
     "void socket",
   ]),
   bug("sockets-outlive-crash", "Sockets stay open though messages may be lost.", [
-    "objects/gateway/route.ts",
+    "cluster/services/objects/gateway/route.ts",
     "if (!isClean) this.#loseSockets();",
     "",
   ]),
   bug("socket-data-not-kept", "A gateway forgets the data of a socket.", [
-    "objects/gateway/owner_connection.ts",
+    "cluster/services/objects/gateway/owner_connection.ts",
     "socket.data = message.data;",
     "",
   ]),
   bug("late-gateway-keeps-sockets", "An owner keeps sockets that have missed what it sent.", [
-    "objects/owner/attached_gateways.ts",
+    "cluster/services/objects/owner/attached_gateways.ts",
     "if (hasMissed && !announced.resends) socket.lose();",
     "",
   ]),
   bug("alarms-not-loaded", "A new owner does not read the alarms.", [
-    "objects/owner/owned_partition.ts",
+    "cluster/services/objects/owner/owned_partition.ts",
     "this.alarms.load(alarms)",
     "[].values()",
   ]),
   {
     ...bug("moved-object-sleeps", "A new owner does not activate the objects that have sockets.", [
-      "objects/owner/owned_partition.ts",
+      "cluster/services/objects/owner/owned_partition.ts",
       "this.#services.wakeups.add(slot)",
       "void slot",
     ]),
@@ -72,7 +72,7 @@ export const objectBugs: readonly ClusterBug[] = [
   },
   {
     ...bug("move-cuts-calls", "A voluntary move does not wait for running handlers.", [
-      "objects/owner/hold.ts",
+      "cluster/services/objects/owner/hold.ts",
       "clock.now() + drainTimeoutMs",
       "clock.now()",
     ]),
@@ -80,7 +80,7 @@ export const objectBugs: readonly ClusterBug[] = [
   },
   {
     ...bug("move-holds-nothing", "A move waits for a quiet moment while new calls start.", [
-      "objects/owner/hold.ts",
+      "cluster/services/objects/owner/hold.ts",
       "this.#holdFor(MAX_HOLD_MS);",
       "",
     ]),
@@ -88,7 +88,7 @@ export const objectBugs: readonly ClusterBug[] = [
   },
   {
     ...bug("hold-without-end", "A move holds calls for as long as a handler runs.", [
-      "objects/owner/hold.ts",
+      "cluster/services/objects/owner/hold.ts",
       "this.#holdFor(MAX_HOLD_MS);",
       "this.#holdFor(60_000);",
     ]),
@@ -98,13 +98,13 @@ export const objectBugs: readonly ClusterBug[] = [
     ...bug(
       "hold-not-repeated",
       "A move does not try again after a handler has outlasted its hold.",
-      ["objects/owner/hold.ts", "clock.now() + RETRY_MS", "Infinity"],
+      ["cluster/services/objects/owner/hold.ts", "clock.now() + RETRY_MS", "Infinity"],
     ),
     trips: "busy move",
   },
   {
     ...bug("hold-blocks-handlers", "A move holds the calls of running handlers.", [
-      "objects/owner/hold.ts",
+      "cluster/services/objects/owner/hold.ts",
       "chainStartMs > this.startMs",
       "this.startMs < Infinity",
     ]),
@@ -112,7 +112,7 @@ export const objectBugs: readonly ClusterBug[] = [
   },
   {
     ...bug("held-events-reordered", "The events of a hold run in reverse.", [
-      "objects/owner/slot.ts",
+      "cluster/services/objects/owner/slot.ts",
       "for (const event of events) this.#queue.push(",
       "for (const event of events) this.#queue.unshift(",
     ]),
@@ -120,7 +120,7 @@ export const objectBugs: readonly ClusterBug[] = [
   },
   {
     ...bug("alarm-beside-itself", "An alarm that is set again fires while its handler runs.", [
-      "objects/owner/alarms.ts",
+      "cluster/services/objects/owner/alarms.ts",
       "this.#running.has(storageKey)",
       "false",
     ]),

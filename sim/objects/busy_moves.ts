@@ -1,6 +1,6 @@
-import { MAX_HOLD_MS } from "../../objects/limits.ts";
-import { objects } from "../../objects/objects.ts";
-import type { Handlers, Objects, Self } from "../../objects/types.ts";
+import { MAX_HOLD_MS } from "../../cluster/services/objects/limits.ts";
+import { objects } from "../../cluster/services/objects/objects.ts";
+import type { Handlers, Objects, Self } from "../../cluster/services/objects/types.ts";
 import { keyIn, partitionOf, PARTITIONS, type Process, sleep } from "../cluster/process.ts";
 import type { Workload } from "../cluster/scenario.ts";
 import type { ClusterWorld } from "../cluster/world.ts";

@@ -1,5 +1,5 @@
 import { ACCEPT, type Accept, type SocketListener } from "../../transport/websocket/env.ts";
-import type { Remote } from "../../objects/types.ts";
+import type { Remote } from "../../cluster/services/objects/types.ts";
 
 /** The headers of a request for a WebSocket. */
 export const HANDSHAKE: Readonly<Record<string, string>> = {

@@ -1,6 +1,6 @@
 import type { Prng } from "../../kit/pure/prng.ts";
-import { objects } from "../../objects/objects.ts";
-import type { Handlers, Objects, Self } from "../../objects/types.ts";
+import { objects } from "../../cluster/services/objects/objects.ts";
+import type { Handlers, Objects, Self } from "../../cluster/services/objects/types.ts";
 import { type Process, sleep, TIMES } from "../cluster/process.ts";
 import type { Workload } from "../cluster/scenario.ts";
 import type { ClusterWorld } from "../cluster/world.ts";

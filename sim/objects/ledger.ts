@@ -1,4 +1,4 @@
-import type { Handlers, Self } from "../../objects/types.ts";
+import type { Handlers, Self } from "../../cluster/services/objects/types.ts";
 import type { Audit } from "./audit.ts";
 
 /** A string and the fencing token of the owner that wrote it. */

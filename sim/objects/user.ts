@@ -1,9 +1,9 @@
-import { internalsOf } from "../../cluster/internals.ts";
+import { internalsOf } from "../../cluster/member/internals.ts";
 import type { Prng } from "../../kit/pure/prng.ts";
-import { GATEWAY_TIMEOUT_MS } from "../../objects/limits.ts";
-import { objects } from "../../objects/objects.ts";
-import { objectsPart } from "../../objects/part.ts";
-import type { Objects, Remote } from "../../objects/types.ts";
+import { GATEWAY_TIMEOUT_MS } from "../../cluster/services/objects/limits.ts";
+import { objects } from "../../cluster/services/objects/objects.ts";
+import { objectsPart } from "../../cluster/services/objects/part.ts";
+import type { Objects, Remote } from "../../cluster/services/objects/types.ts";
 import { partitionOf, type Process, runtimeOf, sleep, TIMES } from "../cluster/process.ts";
 import type { ClusterWorld } from "../cluster/world.ts";
 import type { Audit, Subscriber } from "./audit.ts";

@@ -32,7 +32,7 @@ export const assertedControlPlaneBugs: readonly ClusterBug[] = [
   tripping(
     "a new leader has a new epoch",
     bug("epoch-reused", "A new leader takes the number of its session as its epoch.", [
-      "coordination/core/reducer/draft.ts",
+      "cluster/coordination/core/reducer/draft.ts",
       "epoch: this.#version,",
       "epoch: member.session.number,",
     ]),
@@ -40,7 +40,7 @@ export const assertedControlPlaneBugs: readonly ClusterBug[] = [
   tripping(
     "all leaderships end with their session",
     bug("leadership-outlasts-session", "The end of a session frees only some of its leaderships.", [
-      "coordination/core/reducer/members.ts",
+      "cluster/coordination/core/reducer/members.ts",
       "if (leader?.session !== session) return;",
       "if (leader?.session !== session || partition > 0) return;",
     ]),
@@ -50,13 +50,17 @@ export const assertedControlPlaneBugs: readonly ClusterBug[] = [
     bug(
       "revocation-not-recorded",
       "The removal of an in-sync replica leaves its read lease valid.",
-      ["coordination/core/sessions/revocations.ts", "= revocationsOf(before, after);", "= [];"],
+      [
+        "cluster/coordination/core/sessions/revocations.ts",
+        "= revocationsOf(before, after);",
+        "= [];",
+      ],
     ),
   ),
   tripping(
     "a read lease ends with",
     bug("read-lease-outlasts-session", "A read lease is longer than the session's lease.", [
-      "coordination/core/sessions/lease.ts",
+      "cluster/coordination/core/sessions/lease.ts",
       "readsFrom, deadlineMs }",
       "readsFrom, deadlineMs: 2 * deadlineMs - sentMs }",
     ]),
@@ -68,7 +72,7 @@ export const assertedJobBugs: readonly ClusterBug[] = [
   tripping(
     "a token is reserved",
     bug("token-not-reserved", "A lock's token is beyond the reserved block.", [
-      "jobs/core/locks.ts",
+      "cluster/services/jobs/core/locks.ts",
       "grant.token + TOKEN_BLOCK",
       "TOKEN_BLOCK",
     ]),
@@ -76,7 +80,7 @@ export const assertedJobBugs: readonly ClusterBug[] = [
   tripping(
     "only a free lock",
     bug("held-lock-granted-inline", "A held lock is treated as free.", [
-      "jobs/core/locks.ts",
+      "cluster/services/jobs/core/locks.ts",
       "holder !== undefined || !inline",
       "!inline",
     ]),
@@ -84,7 +88,7 @@ export const assertedJobBugs: readonly ClusterBug[] = [
   tripping(
     "a singleton has one grant",
     bug("singleton-granted-twice", "A running singleton is granted again.", [
-      "jobs/core/singletons.ts",
+      "cluster/services/jobs/core/singletons.ts",
       " || this.#grants.has(name)",
       "",
     ]),
@@ -92,7 +96,7 @@ export const assertedJobBugs: readonly ClusterBug[] = [
   tripping(
     "a run's token is at least",
     bug("run-token-ignores-epoch", "The tokens of a job start at 1.", [
-      "jobs/core/runs.ts",
+      "cluster/services/jobs/core/runs.ts",
       "Math.max(record.token + 1, epoch)",
       "record.token + 1",
     ]),
@@ -104,7 +108,7 @@ export const assertedStoreBugs: readonly ClusterBug[] = [
   tripping(
     "committed changes are never replaced",
     bug("follower-replaces-committed", "A follower stores a change again that it has committed.", [
-      "store/core/replica.ts",
+      "cluster/store/core/replica.ts",
       "if (this.#lacks(change)) this.put(change);",
       "this.put(change);",
     ]),
@@ -112,7 +116,7 @@ export const assertedStoreBugs: readonly ClusterBug[] = [
   tripping(
     "a fenced leader appends nothing",
     bug("leader-skips-fence", "A new leader does not raise its own replica's epoch.", [
-      "store/core/leader.ts",
+      "cluster/store/core/leader.ts",
       "replica.fence(assignment.epoch);",
       "",
     ]),
@@ -120,7 +124,7 @@ export const assertedStoreBugs: readonly ClusterBug[] = [
   tripping(
     "the leader is in sync",
     bug("leader-not-in-sync", "A new assignment lacks the leader among the in-sync replicas.", [
-      "store/core/leader.ts",
+      "cluster/store/core/leader.ts",
       "replicator.update(input.assignment);",
       "replicator.update({ ...input.assignment, inSync: [] });",
     ]),
@@ -132,7 +136,7 @@ export const assertedDatabaseBugs: readonly ClusterBug[] = [
   tripping(
     "a partition has one write in flight",
     bug("write-stays-in-flight", "A finished write to the database still counts as in flight.", [
-      "store/core/database/database_replica.ts",
+      "cluster/store/core/database/database_replica.ts",
       "    this.#inFlight = undefined;\n    this.#header = header;",
       "    this.#header = header;",
     ]),
@@ -144,7 +148,7 @@ export const assertedQueueBugs: readonly ClusterBug[] = [
   tripping(
     "only a waiting task is claimed",
     bug("claimed-task-stays-ready", "A claimed task stays among the ready ones.", [
-      "messaging/queue/core/task_index.ts",
+      "cluster/services/queues/core/task_index.ts",
       "else if (line === undefined) this.#readyOf(task.isSuspect).delete(task);",
       "",
     ]),
@@ -159,7 +163,7 @@ export const assertedWorkerBugs: readonly ClusterBug[] = [
       "claims-expire-by-two-clocks",
       "The leases of claims are also measured on the wall clock.",
       [
-        "messaging/queue/engine/recovery.ts",
+        "cluster/services/queues/engine/recovery.ts",
         "this.#expiry.advance(this.#context.clock.now(),",
         "this.#expiry.advance(this.#context.wallMs(), false);\n" +
         "this.#expiry.advance(this.#context.clock.now(),",
@@ -185,7 +189,7 @@ export const assertedBullmqBugs: readonly ClusterBug[] = [
   tripping(
     "only an active job has a lock",
     bug("lock-outlasts-attempt", "A job keeps its lock when it leaves the active state.", [
-      "adapters/bullmq/core/queue.ts",
+      "cluster/services/bullmq/core/queue.ts",
       "job.fields.lock = undefined;",
       "",
     ]),

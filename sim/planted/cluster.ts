@@ -24,7 +24,7 @@ export function tripping(trips: string, bugs: readonly ClusterBug[]): ClusterBug
 export const clusterBugs: readonly ClusterBug[] = Object.freeze([
   {
     ...bug("silent-member-given-up", "A re-bootstrap takes a silent member for gone.", [
-      "coordination/core/bootstrap/bootstrap.ts",
+      "cluster/coordination/core/bootstrap/bootstrap.ts",
       "members.filter(isGone)",
       "members.filter(goneBy(this.#currentHellos(nowMs), () => true))",
     ]),
@@ -35,7 +35,7 @@ export const clusterBugs: readonly ClusterBug[] = Object.freeze([
     name: "lease-from-response",
     what: "A member counts its lease from the response, not from the request.",
     patches: [{
-      file: "coordination/controller/renewal.ts",
+      file: "cluster/coordination/controller/renewal.ts",
       search: "this.lease.renewed(response.number, leaseStartMs,",
       replace: "this.lease.renewed(response.number, this.lease.timeOf(this.#now()),",
     }],
@@ -44,7 +44,7 @@ export const clusterBugs: readonly ClusterBug[] = Object.freeze([
     name: "lease-overrun",
     what: "A member uses its lease after it has expired.",
     patches: [{
-      file: "coordination/core/timing.ts",
+      file: "cluster/coordination/core/timing.ts",
       search: "return 0.9 * leaseMs;",
       replace: "return 1.3 * leaseMs;",
     }],
@@ -53,7 +53,7 @@ export const clusterBugs: readonly ClusterBug[] = Object.freeze([
     name: "wall-clock-ignored",
     what: "A machine that slept keeps an expired lease.",
     patches: [{
-      file: "coordination/core/sessions/lease.ts",
+      file: "cluster/coordination/core/sessions/lease.ts",
       search: "Math.max(0, stepMs)",
       replace: "0",
     }],
@@ -62,7 +62,7 @@ export const clusterBugs: readonly ClusterBug[] = Object.freeze([
     name: "monotonic-clock-ignored",
     what: "A member whose wall clock was set back keeps an expired lease.",
     patches: [{
-      file: "coordination/core/sessions/lease.ts",
+      file: "cluster/coordination/core/sessions/lease.ts",
       search: "Math.max(0, stepMs)",
       replace: "stepMs",
     }],
@@ -71,7 +71,7 @@ export const clusterBugs: readonly ClusterBug[] = Object.freeze([
     name: "renewal-unconfirmed",
     what: "A controller renews sessions without verifying its leadership.",
     patches: [{
-      file: "coordination/raft/raft_controller.ts",
+      file: "cluster/coordination/raft/raft_controller.ts",
       search: "await node.verifyLeader({ timeoutMs: leaseMs });",
       replace: "await Promise.resolve([node, leaseMs]);",
     }],
@@ -80,7 +80,7 @@ export const clusterBugs: readonly ClusterBug[] = Object.freeze([
     name: "renewal-without-majority",
     what: "A controller takes any renewal that names its term as proof of its leadership.",
     patches: [{
-      file: "coordination/raft/raft_controller.ts",
+      file: "cluster/coordination/raft/raft_controller.ts",
       search: "return 2 * votes.length > config.voters.length;",
       replace: "return votes.length > 0;",
     }],
@@ -90,7 +90,7 @@ export const clusterBugs: readonly ClusterBug[] = Object.freeze([
     name: "session-expired-early",
     what: "A controller ends sessions after a quarter of a lease.",
     patches: [{
-      file: "coordination/core/sessions/session_expiry.ts",
+      file: "cluster/coordination/core/sessions/session_expiry.ts",
       search: "timer.elapsedMs >=",
       replace: "4 * timer.elapsedMs >=",
     }],
@@ -99,7 +99,7 @@ export const clusterBugs: readonly ClusterBug[] = Object.freeze([
     name: "ending-session-renewed",
     what: "A session is renewed while its expiry is being committed.",
     patches: [{
-      file: "coordination/core/sessions/session_expiry.ts",
+      file: "cluster/coordination/core/sessions/session_expiry.ts",
       search: "if (timer.expired) return false;",
       replace: "",
     }],
@@ -108,7 +108,7 @@ export const clusterBugs: readonly ClusterBug[] = Object.freeze([
     name: "session-inherited",
     what: "A restarted process inherits its predecessor's session.",
     patches: [{
-      file: "coordination/core/controller_term.ts",
+      file: "cluster/coordination/core/controller_term.ts",
       search: "record.session.processId !== requester.processId",
       replace: "false",
     }],
@@ -117,7 +117,7 @@ export const clusterBugs: readonly ClusterBug[] = Object.freeze([
     name: "session-outlives-its-cluster",
     what: "Leaderships survive a re-bootstrap.",
     patches: [{
-      file: "coordination/core/reducer/reduce.ts",
+      file: "cluster/coordination/core/reducer/reduce.ts",
       search: '...(state.cluster !== "" && {',
       replace: "...(false && {",
     }],
@@ -126,7 +126,7 @@ export const clusterBugs: readonly ClusterBug[] = Object.freeze([
     name: "restart-stays-in-sync",
     what: "A process that starts without its data counts as in sync.",
     patches: [{
-      file: "coordination/core/reducer/members.ts",
+      file: "cluster/coordination/core/reducer/members.ts",
       search: "before.lastProcessId !== undefined && before.lastProcessId !== processId",
       replace: "before.lastProcessId === processId",
     }],
@@ -135,7 +135,7 @@ export const clusterBugs: readonly ClusterBug[] = Object.freeze([
     name: "living-member-removed",
     what: "A member can be evicted while it has a session.",
     patches: [{
-      file: "coordination/core/reducer/members.ts",
+      file: "cluster/coordination/core/reducer/members.ts",
       search: "if (member.session !== undefined) return hadDisplaced ? undefined : alive;",
       replace: "",
     }],
@@ -145,11 +145,11 @@ export const clusterBugs: readonly ClusterBug[] = Object.freeze([
     name: "release-before-the-end",
     what: "A leadership is handed off while the application still works under it.",
     patches: [{
-      file: "coordination/leaderships.ts",
+      file: "cluster/coordination/leaderships.ts",
       search: "if (ending === undefined) {",
       replace: "if (ending !== null) {",
     }, {
-      file: "coordination/leaderships.ts",
+      file: "cluster/coordination/leaderships.ts",
       search: "if (given.requested || this.#ending.has(partition)) continue;",
       replace: "if (given.requested) continue;",
     }],
@@ -158,7 +158,7 @@ export const clusterBugs: readonly ClusterBug[] = Object.freeze([
     name: "release-while-leading",
     what: "A member keeps leading a partition after releasing it.",
     patches: [{
-      file: "coordination/leaderships.ts",
+      file: "cluster/coordination/leaderships.ts",
       search: "if (leadership !== undefined) this.#end(partition, leadership);",
       replace: "void leadership;",
     }],
@@ -167,7 +167,7 @@ export const clusterBugs: readonly ClusterBug[] = Object.freeze([
     name: "single-release-forgotten",
     what: "The release of a single leadership is never sent.",
     patches: [{
-      file: "coordination/leaderships.ts",
+      file: "cluster/coordination/leaderships.ts",
       search: "if (epochs.length > 0) this.#options.release(epochs);",
       replace: "if (epochs.length > 1) this.#options.release(epochs);",
     }],
@@ -177,7 +177,7 @@ export const clusterBugs: readonly ClusterBug[] = Object.freeze([
     name: "unreachable-seed-ignored",
     what: "A cluster is bootstrapped while a seed is only unreachable.",
     patches: [{
-      file: "coordination/core/bootstrap/bootstrap.ts",
+      file: "cluster/coordination/core/bootstrap/bootstrap.ts",
       search: "!responded(addr) && !(majorityResponds && this.#replies.get(addr)?.refused)",
       replace: "!responded(addr) && !majorityResponds",
     }],
@@ -187,7 +187,7 @@ export const clusterBugs: readonly ClusterBug[] = Object.freeze([
     what: "A cluster counts as lost as soon as one voter is gone.",
     trips: "whose majority is running",
     patches: [{
-      file: "coordination/core/bootstrap/evidence.ts",
+      file: "cluster/coordination/core/bootstrap/evidence.ts",
       search: "!isGone(voter)).length <= known.voters.length / 2",
       replace: "!isGone(voter)).length < known.voters.length",
     }],
@@ -196,7 +196,7 @@ export const clusterBugs: readonly ClusterBug[] = Object.freeze([
     name: "oldest-state-survives",
     what: "The member with the oldest state re-bootstraps the cluster.",
     patches: [{
-      file: "coordination/core/bootstrap/evidence.ts",
+      file: "cluster/coordination/core/bootstrap/evidence.ts",
       search: "? order > 0",
       replace: "? order < 0",
     }],
@@ -205,7 +205,7 @@ export const clusterBugs: readonly ClusterBug[] = Object.freeze([
     name: "every-member-bootstraps",
     what: "Every member bootstraps, whatever its rank.",
     patches: [{
-      file: "coordination/core/bootstrap/bootstrap.ts",
+      file: "cluster/coordination/core/bootstrap/bootstrap.ts",
       search: "const before = hellos.find((one) => isBefore(one, own));",
       replace:
         "const before = hellos.find((one) => isBefore(one, own) && one.processId === own.processId);",
@@ -215,7 +215,7 @@ export const clusterBugs: readonly ClusterBug[] = Object.freeze([
     name: "successor-ignored",
     what: "A survivor re-bootstraps a lost cluster although another one has done so.",
     patches: [{
-      file: "coordination/core/bootstrap/bootstrap.ts",
+      file: "cluster/coordination/core/bootstrap/bootstrap.ts",
       search: "      .filter(({ processId }) => processId !== own.processId);\n" +
         "    const probers = this.#recentProbes(nowMs, BOOTSTRAP_TIMES.probeTtlMs);",
       replace: "      .filter(({ processId }) => processId !== own.processId).map(hide);\n" +
@@ -231,7 +231,7 @@ export const clusterBugs: readonly ClusterBug[] = Object.freeze([
     name: "hooks-overlap",
     what: "A hook is called for a partition while another one runs for it.",
     patches: [{
-      file: "cluster/core/hook_queue.ts",
+      file: "cluster/member/core/hook_queue.ts",
       search: "if (wanted === undefined || running !== undefined || notBeforeMs > nowMs) continue;",
       replace: "if (wanted === undefined || running === wanted || notBeforeMs > nowMs) continue;",
     }],
@@ -240,7 +240,7 @@ export const clusterBugs: readonly ClusterBug[] = Object.freeze([
     name: "failure-counts",
     what: "A replica counts as in sync though its hook failed.",
     patches: [{
-      file: "cluster/core/hook_queue.ts",
+      file: "cluster/member/core/hook_queue.ts",
       search: "if (!succeeded) {",
       replace: "if (succeeded === undefined) {",
     }],
@@ -249,11 +249,11 @@ export const clusterBugs: readonly ClusterBug[] = Object.freeze([
     name: "initialized-twice",
     what: "Two concurrent initializations of a partition both succeed.",
     patches: [{
-      file: "coordination/core/reducer/draft.ts",
+      file: "cluster/coordination/core/reducer/draft.ts",
       search: "const behind = begins",
       replace: "const behind = begins === undefined",
     }, {
-      file: "coordination/core/reducer/reduce.ts",
+      file: "cluster/coordination/core/reducer/reduce.ts",
       search: 'if (how === "begun" && record.inSync.length > 0) continue;',
       replace: "void how;",
     }],
@@ -262,11 +262,11 @@ export const clusterBugs: readonly ClusterBug[] = Object.freeze([
     name: "restarts-empty-while-down",
     what: "A partition restarts empty while its replicas are down.",
     patches: [{
-      file: "cluster/handoff/assignments.ts",
+      file: "cluster/member/handoff/assignments.ts",
       search: "from.length === 0 && sources?.startsEmpty === false;",
       replace: "from === undefined;",
     }, {
-      file: "coordination/core/reducer/reduce.ts",
+      file: "cluster/coordination/core/reducer/reduce.ts",
       search: 'if (how === "begun" && record.inSync.length > 0) continue;',
       replace: "void how;",
     }],
@@ -276,7 +276,7 @@ export const clusterBugs: readonly ClusterBug[] = Object.freeze([
     name: "never-balanced",
     what: "Only repairs move replicas.",
     patches: [{
-      file: "coordination/core/replicas/rebalancer.ts",
+      file: "cluster/coordination/core/replicas/rebalancer.ts",
       search: "const mayBalance = nowMs >= this.deadline &&",
       replace: "const mayBalance = nowMs < 0 &&",
     }],
@@ -285,7 +285,7 @@ export const clusterBugs: readonly ClusterBug[] = Object.freeze([
     name: "weight-zero-assigned",
     what: "A member with weight 0 is assigned partitions.",
     patches: [{
-      file: "coordination/core/replicas/planning.ts",
+      file: "cluster/coordination/core/replicas/planning.ts",
       search: "? 0 : member.weight,",
       replace: "? 0 : Math.max(1, member.weight),",
     }],
@@ -295,7 +295,7 @@ export const clusterBugs: readonly ClusterBug[] = Object.freeze([
     what: "A drained member regains its weight with its next session.",
     trips: "was drained",
     patches: [{
-      file: "coordination/core/reducer/members.ts",
+      file: "cluster/coordination/core/reducer/members.ts",
       search: "(before.lastProcessId ?? processId) === processId && { weight }",
       replace: "before.lastProcessId === undefined && { weight }",
     }],
@@ -305,7 +305,7 @@ export const clusterBugs: readonly ClusterBug[] = Object.freeze([
     what: "A partition is declared lost while an in-sync replica is only unreachable.",
     trips: "it is declared lost despite",
     patches: [{
-      file: "coordination/core/replicas/rebalancer.ts",
+      file: "cluster/coordination/core/replicas/rebalancer.ts",
       search: "for (const partition of lost) {",
       replace: "const live = new Set(holders.map(({ id }) => id));\n" +
         "    const gone = state.partitions.flatMap(({ inSync }, id) =>\n" +
@@ -318,7 +318,7 @@ export const clusterBugs: readonly ClusterBug[] = Object.freeze([
     what: "Removing a member also removes the other replicas of its partitions.",
     trips: "all live in-sync replicas were dropped",
     patches: [{
-      file: "coordination/core/reducer/draft.ts",
+      file: "cluster/coordination/core/reducer/draft.ts",
       search: "this.setPartition(partition, { inSync, lagging });",
       replace: "this.setPartition(partition, { inSync: record.hasData ? [] : inSync, lagging });",
     }],
@@ -328,7 +328,7 @@ export const clusterBugs: readonly ClusterBug[] = Object.freeze([
     name: "update-repeated",
     what: "A setting update is applied again after its response is lost.",
     patches: [{
-      file: "coordination/core/reducer/reduce.ts",
+      file: "cluster/coordination/core/reducer/reduce.ts",
       search: "sequence >= id[1]",
       replace: "sequence > id[1]",
     }],
@@ -337,7 +337,7 @@ export const clusterBugs: readonly ClusterBug[] = Object.freeze([
     name: "update-unconditional",
     what: "A setting update overwrites a concurrent one.",
     patches: [{
-      file: "coordination/core/reducer/reduce.ts",
+      file: "cluster/coordination/core/reducer/reduce.ts",
       search: "expectedVersion !== (before?.version ?? 0)",
       replace: "expectedVersion < 0",
     }],
@@ -347,7 +347,7 @@ export const clusterBugs: readonly ClusterBug[] = Object.freeze([
     name: "down-event-missing",
     what: "No event reports that a member is down.",
     patches: [{
-      file: "cluster/monitoring/events.ts",
+      file: "cluster/member/monitoring/events.ts",
       search: 'else if (was.live && !member.live) emit("down", { member });',
       replace: "",
     }],

@@ -6,7 +6,7 @@
  */
 import process from "node:process";
 import { Cluster } from "../../cluster/mod.ts";
-import type { DataEntry } from "../../cluster/handoff/provider.ts";
+import type { DataEntry } from "../../cluster/member/handoff/provider.ts";
 import { runShop } from "./page_shop.ts";
 
 const [port, seeds, name, zone, workload] = process.argv.slice(2);

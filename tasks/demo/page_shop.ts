@@ -5,8 +5,8 @@
  */
 import { setTimeout as pause } from "node:timers/promises";
 import type { Cluster } from "../../cluster/mod.ts";
-import { queue } from "../../messaging/mod.ts";
-import { elect, exclusive, objects, once } from "../../objects/mod.ts";
+import { queue } from "../../cluster/services/messaging.ts";
+import { elect, exclusive, objects, once } from "../../cluster/services/objects/mod.ts";
 
 const MIB = 1024 * 1024;
 const random = (count: number) => Math.floor(count * Math.random() ** 2);

@@ -20,7 +20,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import process from "node:process";
 import { parseArgs } from "node:util";
-import { listenablePorts } from "../../coordination/etcd/client/_harness.ts";
+import { listenablePorts } from "../../cluster/coordination/etcd/client/_harness.ts";
 import { Streams } from "../../kit/pure/prng.ts";
 import { endProgramsAtExit } from "../../tests/support/program.ts";
 import { choice, help, integerFlag, parseOrExit, usage } from "../usage.ts";

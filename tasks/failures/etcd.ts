@@ -8,23 +8,23 @@ import { assert, assertEquals, assertMatch } from "@std/assert";
 import process from "node:process";
 import { setTimeout as delay } from "node:timers/promises";
 import { parseArgs } from "node:util";
-import { Members, settled } from "../../coordination/external/_harness.ts";
+import { Members, settled } from "../../cluster/coordination/external/_harness.ts";
 import {
   LONG_MS,
   outage,
   runFailures,
   spreads,
-} from "../../coordination/external/_harness_failures.ts";
-import { Witness } from "../../coordination/external/_harness_witness.ts";
+} from "../../cluster/coordination/external/_harness_failures.ts";
+import { Witness } from "../../cluster/coordination/external/_harness_witness.ts";
 import type { Cluster } from "../../cluster/mod.ts";
 import {
   eventually,
   needsEtcd,
   startEtcd,
   type TestEtcd,
-} from "../../coordination/etcd/client/_harness.ts";
-import { slowWrites } from "../../coordination/etcd/client/_harness_slow.ts";
-import { EtcdGateway } from "../../coordination/etcd/client/gateway.ts";
+} from "../../cluster/coordination/etcd/client/_harness.ts";
+import { slowWrites } from "../../cluster/coordination/etcd/client/_harness_slow.ts";
+import { EtcdGateway } from "../../cluster/coordination/etcd/client/gateway.ts";
 import { help, parseOrExit, usage } from "../usage.ts";
 
 interface Trial {

@@ -11,15 +11,19 @@ import process from "node:process";
 import { setTimeout as delay } from "node:timers/promises";
 import { parseArgs } from "node:util";
 import { type Cluster, postgres, type PostgresOptions } from "../../cluster/mod.ts";
-import { eventually } from "../../coordination/etcd/client/_harness.ts";
-import { decides, Members, settled } from "../../coordination/external/_harness.ts";
-import { outage, runFailures, spreads } from "../../coordination/external/_harness_failures.ts";
-import { Witness } from "../../coordination/external/_harness_witness.ts";
+import { eventually } from "../../cluster/coordination/etcd/client/_harness.ts";
+import { decides, Members, settled } from "../../cluster/coordination/external/_harness.ts";
+import {
+  outage,
+  runFailures,
+  spreads,
+} from "../../cluster/coordination/external/_harness_failures.ts";
+import { Witness } from "../../cluster/coordination/external/_harness_witness.ts";
 import {
   needsPostgres,
   startPostgres,
   type TestPostgres,
-} from "../../coordination/postgres/_harness.ts";
+} from "../../cluster/coordination/postgres/_harness.ts";
 import { help, integerFlag, parseOrExit, usage } from "../usage.ts";
 import { endProgramsAtExit, Program, thisRuntime } from "../../tests/support/program.ts";
 import { KILLS, runTrials, TRIALS } from "./persistence/trials.ts";

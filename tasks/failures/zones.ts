@@ -8,8 +8,12 @@
 import { assert, assertEquals } from "@std/assert";
 import { setTimeout as delay } from "node:timers/promises";
 import { parseArgs } from "node:util";
-import { eventually, listenablePorts, startEtcd } from "../../coordination/etcd/client/_harness.ts";
-import { startPostgres } from "../../coordination/postgres/_harness.ts";
+import {
+  eventually,
+  listenablePorts,
+  startEtcd,
+} from "../../cluster/coordination/etcd/client/_harness.ts";
+import { startPostgres } from "../../cluster/coordination/postgres/_harness.ts";
 import { endProgramsAtExit, thisRuntime } from "../../tests/support/program.ts";
 import { type Remote, startRemote } from "../../tests/support/remote.ts";
 import { choice, help, parseOrExit } from "../usage.ts";

@@ -1,5 +1,5 @@
 /** A member process of `deno task zones:failures`. @module */
-import { engineInternalsOf } from "../../cluster/internals.ts";
+import { engineInternalsOf } from "../../cluster/member/internals.ts";
 import { Cluster, etcd, postgres, raft } from "../../cluster/mod.ts";
 import { serveCalls } from "../../tests/support/remote.ts";
 

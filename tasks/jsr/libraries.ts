@@ -6,7 +6,7 @@
  */
 import { readFileSync } from "node:fs";
 import { assertEquals } from "@std/assert";
-import { startPostgres } from "../../coordination/postgres/_harness.ts";
+import { startPostgres } from "../../cluster/coordination/postgres/_harness.ts";
 import { manifest } from "../package_copy.ts";
 import type { Project } from "../tools/project.ts";
 

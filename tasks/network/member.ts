@@ -10,7 +10,7 @@ import { connect, createServer } from "node:net";
 import process from "node:process";
 import { json } from "node:stream/consumers";
 import { setTimeout as delay } from "node:timers/promises";
-import type { ClientStore, ClusterView, Logger } from "../../client/mod.ts";
+import type { ClientStore, ClusterView, Logger } from "../../cluster/client/mod.ts";
 import { serveCalls } from "../../tests/support/remote.ts";
 import type { MemberConfig } from "./fleet.ts";
 import type { Hold, Report, Request, Status } from "./history.ts";
@@ -82,8 +82,8 @@ async function coordination() {
 
 async function startCluster(): Promise<Subject> {
   const { Cluster } = await import("../../mod.ts");
-  const { exclusive, objects } = await import("../../objects/mod.ts");
-  const { channel, queue } = await import("../../messaging/mod.ts");
+  const { exclusive, objects } = await import("../../cluster/services/objects/mod.ts");
+  const { channel, queue } = await import("../../cluster/services/messaging.ts");
   const options = {
     name,
     clusterName,
@@ -149,7 +149,7 @@ async function startCluster(): Promise<Subject> {
 }
 
 async function startClient(): Promise<Subject> {
-  const { createClient } = await import("../../client/mod.ts");
+  const { createClient } = await import("../../cluster/client/mod.ts");
   const client = await createClient({ endpoints: seeds, secret, logger, ...tls && { tls } });
   let view = "";
   void (async () => {

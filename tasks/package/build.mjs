@@ -78,7 +78,9 @@ async function modules(format, folder, groups) {
     // `browser` in package.json names the client's chunk. The other paths are short, as Node's
     // loader scans them in JavaScript, and enough of that starts a compiler that takes 6 MB.
     chunkFileNames: ({ facadeModuleId }) =>
-      facadeModuleId === join(root, "client/data/open.ts") ? "client/data.js" : "_/[name].js",
+      facadeModuleId === join(root, "cluster/client/data/open.ts")
+        ? "client/data.js"
+        : "_/[name].js",
     // Not minified: that saves no memory, and Node would print a whole file as an error's source
     // line.
     comments: false,

@@ -30,7 +30,7 @@ export function limitsOf(name) {
 }
 
 /**
- * The top-level directories of some files. `compat/` mirrors them, so each of its folders counts.
+ * The top-level directories of some files. Each layer of `cluster/` counts as one.
  *
  * @param {Iterable<string>} files Absolute paths. The bundler's virtual modules are ignored.
  * @returns {Set<string>}
@@ -38,8 +38,8 @@ export function limitsOf(name) {
 export function directoriesOf(files) {
   return new Set(
     [...files].filter(isAbsolute).map((file) => {
-      const [top, next] = relative(root, file).split(sep);
-      return top === "compat" ? `${top}/${next}` : top;
+      const [top, layer] = relative(root, file).split(sep);
+      return top === "cluster" ? `${top}/${layer}` : top;
     }),
   );
 }

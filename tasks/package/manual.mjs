@@ -28,10 +28,10 @@ export function manualFiles() {
   return [
     "README.md",
     ...PROJECT_PAGES,
-    "adapters/bullmq/README.md",
+    "cluster/services/bullmq/README.md",
     "adapters/rate-limit/README.md",
-    "coordination/README.md",
-    "messaging/queue/README.md",
+    "cluster/coordination/README.md",
+    "cluster/services/queues/README.md",
     "sim/README.md",
     "transport/README.md",
     ...filesIn("docs/"),

@@ -4,7 +4,7 @@
  * @module
  */
 import { assertStringIncludes } from "@std/assert";
-import { startRedis } from "../../adapters/bullmq/_harness_redis.ts";
+import { startRedis } from "../../cluster/services/bullmq/_harness_redis.ts";
 import { rootFolder } from "../runtimes.ts";
 import type { Project } from "./project.ts";
 
@@ -22,7 +22,7 @@ export async function bullmqParity(project: Project): Promise<void> {
   await project.run([
     project.node,
     "--import=./newest.mjs",
-    `${rootFolder}adapters/bullmq/parity_test.ts`,
+    `${rootFolder}cluster/services/bullmq/parity_test.ts`,
   ]);
 }
 

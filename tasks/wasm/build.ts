@@ -1,5 +1,5 @@
 /**
- * `deno run -A tasks/wasm/build.ts` rebuilds `shard/hash/_engine_bytes.ts` from `engine.as.txt` and
+ * `deno run -A tasks/wasm/build.ts` rebuilds `shard/hash/_kernel_bytes.ts` from `engine.as.txt` and
  * `text.wat`. `--check` only verifies that the committed bytes match the source. Needs the npm
  * registry (assemblyscript 0.28.20, binaryen).
  */
@@ -14,11 +14,11 @@ function literal(bytes: Uint8Array): string {
 const CUSTOM_DESCRIPTORS = 1 << 21;
 
 const root = new URL("../../", import.meta.url);
-const target = new URL("shard/hash/_engine_bytes.ts", root);
+const target = new URL("shard/hash/_kernel_bytes.ts", root);
 const directory = await Deno.makeTempDir();
 
 try {
-  await Deno.copyFile(new URL("tasks/wasm/engine.as.txt", root), `${directory}/engine.ts`);
+  await Deno.copyFile(new URL("tasks/wasm/kernel.as.txt", root), `${directory}/engine.ts`);
   const { success } = await new Deno.Command(Deno.execPath(), {
     args: ["run", "-A", "--no-config", "npm:assemblyscript@0.28.20/asc", "engine.ts"]
       .concat([

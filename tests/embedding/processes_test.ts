@@ -6,7 +6,7 @@ import { describe, it } from "node:test";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
-import { createClient } from "../../client/mod.ts";
+import { createClient } from "../../cluster/client/mod.ts";
 import { Cluster, raft } from "../../mod.ts";
 import { freePorts } from "../_free_ports.ts";
 import { needs } from "../_needs.ts";

@@ -1,7 +1,7 @@
 // @ts-nocheck: test code
 // Users' tests may enable Deno's sanitizers, which `node:test` cannot.
 import { Hono } from "hono";
-import { createClient } from "../../client/mod.ts";
+import { createClient } from "../../cluster/client/mod.ts";
 import { Cluster } from "../../mod.ts";
 import { needs } from "../_needs.ts";
 import { MEMBERS } from "./_harness_members.ts";

@@ -6,7 +6,7 @@
  */
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { startPostgres } from "../../coordination/postgres/_harness.ts";
+import { startPostgres } from "../../cluster/coordination/postgres/_harness.ts";
 import { type Build, outputOf } from "./builds.ts";
 import type { FixtureName } from "./releases.ts";
 

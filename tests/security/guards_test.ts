@@ -11,7 +11,7 @@ import { readFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { describe, it } from "node:test";
 import { exits } from "../../cli/_harness.ts";
-import { createClient } from "../../client/mod.ts";
+import { createClient } from "../../cluster/client/mod.ts";
 import { Keyring, swim } from "../../gossip/swim/mod.ts";
 import { Cluster, Node } from "../../mod.ts";
 import { defaultServer } from "../../transport/http1/_harness.ts";

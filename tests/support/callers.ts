@@ -3,11 +3,11 @@
  *
  * @module
  */
-import type { ClusterClient } from "../../client/mod.ts";
+import type { ClusterClient } from "../../cluster/client/mod.ts";
 import type { Cluster } from "../../cluster/cluster.ts";
-import { engineInternalsOf } from "../../cluster/internals.ts";
-import * as jobs from "../../jobs/mod.ts";
-import * as messaging from "../../messaging/mod.ts";
+import { engineInternalsOf } from "../../cluster/member/internals.ts";
+import * as jobs from "../../cluster/services/jobs/mod.ts";
+import * as messaging from "../../cluster/services/messaging.ts";
 
 /** All that a client does differently. */
 const DIFFERENCES = {

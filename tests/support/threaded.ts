@@ -8,7 +8,7 @@ import { Cluster } from "../../cluster/cluster.ts";
 import { CREATE_LIFECYCLE, type CreateLifecycle } from "../../cluster/member_lifecycle.ts";
 import { withThread } from "../../cluster/thread/join.ts";
 import type { JoinSettings } from "../../cluster/thread/protocol.ts";
-import { backendOf } from "../../coordination/coordination.ts";
+import { backendOf } from "../../cluster/coordination/coordination.ts";
 
 // All options inherit it, except those of an engine, which have their own.
 Object.defineProperty(Object.prototype, CREATE_LIFECYCLE, {

@@ -5,15 +5,19 @@
  *
  * @module
  */
-import { clientInternalsOf, defineClientInternals } from "../../client/internals.ts";
-import type { ClusterClient } from "../../client/mod.ts";
-import type { StoreOptions } from "../../store/types.ts";
+import { clientInternalsOf, defineClientInternals } from "../../cluster/client/internals.ts";
+import type { ClusterClient } from "../../cluster/client/mod.ts";
+import type { StoreOptions } from "../../cluster/store/types.ts";
 import type { Transport } from "../../transport/transport.ts";
 import { Cluster } from "../../cluster/cluster.ts";
-import { engineInternalsOf } from "../../cluster/internals.ts";
-import { backendOf, coordination, type SimulatedHost } from "../../coordination/coordination.ts";
-import { hasFeature } from "../../coordination/core/features.ts";
-import { CALL_TIMEOUT_MS } from "../../coordination/core/timing.ts";
+import { engineInternalsOf } from "../../cluster/member/internals.ts";
+import {
+  backendOf,
+  coordination,
+  type SimulatedHost,
+} from "../../cluster/coordination/coordination.ts";
+import { hasFeature } from "../../cluster/coordination/core/features.ts";
+import { CALL_TIMEOUT_MS } from "../../cluster/coordination/core/timing.ts";
 import { clients } from "./callers.ts";
 import { virtualClient } from "../../sim/cluster/clients/virtual_client.ts";
 

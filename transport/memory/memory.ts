@@ -1,6 +1,6 @@
 /**
  * A transport without a network: the real framing over connections in memory. It needs no scheduler,
- * unlike the virtual-time network of `coordination/memory/network.ts`, which explains the difference.
+ * unlike the virtual-time network of `cluster/coordination/memory/network.ts`, which explains the difference.
  *
  * @module
  */

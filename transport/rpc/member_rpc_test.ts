@@ -1,9 +1,9 @@
 // @ts-nocheck: test code
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { describe, it } from "node:test";
-import { SimNetwork } from "../../coordination/memory/network.ts";
-import { SimProcess } from "../../coordination/memory/process.ts";
-import { VirtualTime } from "../../coordination/memory/virtual_time.ts";
+import { SimNetwork } from "../../cluster/coordination/memory/network.ts";
+import { SimProcess } from "../../cluster/coordination/memory/process.ts";
+import { VirtualTime } from "../../cluster/coordination/memory/virtual_time.ts";
 import { StalledError } from "../liveness/monitor.ts";
 import { NotServedError } from "../protocols/negotiation.ts";
 import { UnreachableError } from "../transport.ts";

@@ -4,7 +4,7 @@ import { once } from "node:events";
 import { createServer } from "node:http";
 import { describe, it } from "node:test";
 import { served } from "../../cluster/http/_harness.ts";
-import { rawRequest } from "../../objects/tests/_harness_servers.ts";
+import { rawRequest } from "../../cluster/services/objects/tests/_harness_servers.ts";
 import { needs } from "../../tests/_needs.ts";
 import { listen } from "../server/listen.ts";
 import { acceptorOf } from "./accept.ts";

@@ -1,8 +1,8 @@
 // @ts-nocheck: test code
 import { assert, assertEquals } from "@std/assert";
 import { describe, it } from "node:test";
-import { ABSENT, operation } from "../../../store/core/operation.ts";
-import { evaluateCount } from "../../../store/core/window_count.ts";
+import { ABSENT, operation } from "../../../cluster/store/core/operation.ts";
+import { evaluateCount } from "../../../cluster/store/core/window_count.ts";
 import { LocalCounts } from "./local_counts.ts";
 
 const windowMs = 10_000;

@@ -1,7 +1,7 @@
 /** A member on PostgreSQL, or a plain client of it. */
 import { setTimeout } from "node:timers/promises";
 import pg from "pg";
-import { queue } from "../../../messaging/mod.ts";
+import { queue } from "../../../cluster/services/messaging.ts";
 import { Cluster, postgres } from "../../../mod.ts";
 import { serveCalls } from "../../../tests/support/remote.ts";
 import { type Done, flatOut, VALUE } from "../load.ts";

@@ -1,7 +1,10 @@
 /** Persistence in one PostgreSQL with fsync, beside other ways to use that database. */
 import { readFileSync } from "node:fs";
 import { setTimeout } from "node:timers/promises";
-import { startPostgres, type TestPostgres } from "../../../coordination/postgres/_harness.ts";
+import {
+  startPostgres,
+  type TestPostgres,
+} from "../../../cluster/coordination/postgres/_harness.ts";
 import { type Remote, startRemote } from "../../../tests/support/remote.ts";
 import { commands } from "../../commands.ts";
 import { installPeers } from "../../objects/peers/packages.ts";

@@ -1,5 +1,5 @@
 /** A client with a queue. */
-import { createClient } from "../../../client/mod.ts";
+import { createClient } from "../../../cluster/client/mod.ts";
 import { serveCalls } from "../../../tests/support/remote.ts";
 import { type Data, loadOf, type Subject } from "./load.ts";
 

@@ -1,5 +1,5 @@
 /** A member with a queue. */
-import { type KeyLimits, queue } from "../../../messaging/mod.ts";
+import { type KeyLimits, queue } from "../../../cluster/services/messaging.ts";
 import { cluster, member } from "../../../tests/support/store_member.ts";
 import { serveCalls } from "../../../tests/support/remote.ts";
 import { type Data, loadOf, type Subject } from "./load.ts";

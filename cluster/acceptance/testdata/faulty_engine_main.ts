@@ -1,7 +1,7 @@
 // An engine in which a timer throws on request.
 import { BroadcastChannel } from "node:worker_threads";
 import { runEngine } from "../../../engine.ts";
-import { RuntimeLifecycle } from "../../runtime_lifecycle.ts";
+import { RuntimeLifecycle } from "../../member/runtime_driver.ts";
 
 const { start } = RuntimeLifecycle.prototype;
 RuntimeLifecycle.prototype.start = function (signal) {

@@ -3,9 +3,9 @@ import process from "node:process";
 import { BroadcastChannel } from "node:worker_threads";
 import { Hono } from "hono";
 import { Cluster, listen, raft } from "../../../mod.ts";
-import { exclusive } from "../../../objects/mod.ts";
+import { exclusive } from "../../services/objects/mod.ts";
 import { serveCalls } from "../../../tests/support/remote.ts";
-import { internalsOf } from "../../internals.ts";
+import { internalsOf } from "../../member/internals.ts";
 
 let cluster: Cluster;
 

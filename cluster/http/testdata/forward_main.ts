@@ -1,6 +1,6 @@
 // Forwards one request to the address in its argument, and prints the response's body.
 import process from "node:process";
-import type { Member } from "../../../coordination/view.ts";
+import type { Member } from "../../coordination/view.ts";
 import { forwarded } from "../forward.ts";
 
 const leader = { name: "leader", addr: process.argv[2], services: {} } as Member;

@@ -3,7 +3,7 @@ import workers from "node:cluster";
 import { createServer } from "node:http";
 import process from "node:process";
 import { Cluster, gossip } from "../../mod.ts";
-import { exclusive, objects } from "../../../objects/mod.ts";
+import { exclusive, objects } from "../../services/objects/mod.ts";
 import { testTls } from "../../http/_harness.ts";
 
 const { DRAIN, GOSSIP, THREAD, TLS, WORKERS } = process.env;

@@ -1,5 +1,5 @@
-import type { Engine } from "../../../coordination/engine.ts";
-import type { Held, LeaderWork, Tier } from "../../../coordination/leaderships.ts";
+import type { Engine } from "../../coordination/engine.ts";
+import type { Held, LeaderWork, Tier } from "../../coordination/leaderships.ts";
 import { untilAborted } from "../../../kit/scheduling/clock_waits.ts";
 import type { Control } from "../protocol.ts";
 import type { SharedMemory } from "../shared_memory.ts";

@@ -1,13 +1,13 @@
-import { assertConsensus, type SimulatedHost } from "../../../coordination/coordination.ts";
+import { assertConsensus, type SimulatedHost } from "../../coordination/coordination.ts";
 import { assertFunction } from "../../../kit/pure/arguments.ts";
-import { type CloseOptions, SOCKETS_CLOSE_MS } from "../../shutdown/request_drain.ts";
+import { type CloseOptions, SOCKETS_CLOSE_MS } from "../../member/shutdown/request_drain.ts";
 import {
   describeFailure,
   FAILED_MESSAGE,
   failedError,
   MemberFaults,
-} from "../../../coordination/faults.ts";
-import type { Environment } from "../../../coordination/strategy.ts";
+} from "../../coordination/faults.ts";
+import type { Environment } from "../../coordination/strategy.ts";
 import { guardedClock, guardedDefer, runStep } from "../../../kit/faults.ts";
 import type { CallOptions } from "../../../kit/calls.ts";
 import { captureContext, detached } from "../../../kit/context.ts";
@@ -18,14 +18,14 @@ import { wordOf } from "../../../kit/pure/words.ts";
 import { StoppedError } from "../../../kit/stopped_error.ts";
 import type { TlsCredentials } from "../../../transport/http2/options.ts";
 import { sameCredentials } from "../../../transport/tls/credentials.ts";
-import type { ClusterAdmin } from "../../facade.ts";
+import type { ClusterAdmin } from "../../member/cluster_access.ts";
 import { pause } from "../../../kit/scheduling/clock_waits.ts";
-import { defineInternals } from "../../internals.ts";
+import { defineInternals } from "../../member/internals.ts";
 import type { MemberLifecycle } from "../../member_lifecycle.ts";
 import { awaitPartitionTable } from "../../operations.ts";
-import type { MemberOptions, ResolvedOptions } from "../../resolved_options.ts";
-import type { MemberEngine } from "../../runtime_context.ts";
-import { EarlyCalls } from "../../start/early_calls.ts";
+import type { MemberOptions, ResolvedOptions } from "../../member/resolved_options.ts";
+import type { MemberEngine } from "../../member/runtime_context.ts";
+import { EarlyCalls } from "../../member/handles/early_calls.ts";
 import { onProcessExit } from "../../start/process_exit.ts";
 import { startStep } from "../../start/start_step.ts";
 import { Bridge } from "../bridge/bridge.ts";
@@ -45,7 +45,7 @@ import { USER_CODE, userCodeOf } from "../user_code.ts";
 import { EngineMirror } from "./engine_mirror.ts";
 import { Observer } from "./observer.ts";
 import { type EngineThread, startFailure, type ThreadOptions } from "./thread.ts";
-import { countInWindow } from "../../../store/client/window_counts.ts";
+import { countInWindow } from "../../store/caller/window_counts.ts";
 
 /** How long an exiting process waits for its engine to tell the peers. */
 const EXIT_WAIT_MS = 1_000;

@@ -11,10 +11,10 @@ import {
   backendOf,
   type Coordination,
   type SimulatedHost,
-} from "../../../coordination/coordination.ts";
-import type { Endpoint } from "../../../coordination/engine.ts";
-import { systemEnvironment } from "../../../coordination/environment.ts";
-import type { Environment } from "../../../coordination/strategy.ts";
+} from "../../coordination/coordination.ts";
+import type { Endpoint } from "../../coordination/engine.ts";
+import { systemEnvironment } from "../../coordination/environment.ts";
+import type { Environment } from "../../coordination/strategy.ts";
 import { readVariables } from "../../../kit/environment.ts";
 import { callGuarded } from "../../../kit/guard.ts";
 import type { KeepAlive } from "../../../kit/keep_alive.ts";

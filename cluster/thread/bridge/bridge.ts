@@ -5,8 +5,8 @@
  *
  * @module
  */
-import { LazyHeld } from "../../../coordination/lazy_held.ts";
-import type { Held } from "../../../coordination/leaderships.ts";
+import { LazyHeld } from "../../coordination/lazy_held.ts";
+import type { Held } from "../../coordination/leaderships.ts";
 import type { CallOptions } from "../../../kit/calls.ts";
 import { StoppedError } from "../../../kit/stopped_error.ts";
 import { ErrorCodec, type Thrown } from "./errors.ts";

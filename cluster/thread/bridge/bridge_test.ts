@@ -2,7 +2,7 @@
 import { assert, assertEquals, assertRejects, assertStrictEquals } from "@std/assert";
 import { getEventListeners } from "node:events";
 import { describe, it } from "node:test";
-import { ClusterError } from "../../../coordination/errors.ts";
+import { ClusterError } from "../../coordination/errors.ts";
 import { untilAborted } from "../../../kit/scheduling/clock_waits.ts";
 import { seeded } from "../../../kit/pure/_harness_seeded.ts";
 import { StoppedError } from "../../../kit/stopped_error.ts";

@@ -2,7 +2,7 @@ import { NoAddressError } from "../../../advertise/no_address_error.ts";
 import { DirectoryLockedError } from "../../../kit/lock/directory_locked_error.ts";
 import { wordOf } from "../../../kit/pure/words.ts";
 import { StoppedError } from "../../../kit/stopped_error.ts";
-import { detailsOf, type ErrorDetails, errorOf } from "../../../store/error_details.ts";
+import { detailsOf, type ErrorDetails, errorOf } from "../../store/error_details.ts";
 import { UnreachableError } from "../../../transport/transport.ts";
 
 const MAX_LENGTH = 64 * 1024;

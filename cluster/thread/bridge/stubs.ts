@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { Endpoint } from "../../../coordination/engine.ts";
+import type { Endpoint } from "../../coordination/engine.ts";
 import type { Bridge, Callable } from "./bridge.ts";
 import { type Emit, emitAll, emitted } from "./streams.ts";
 

@@ -1,7 +1,7 @@
-import { nameOf } from "../../../coordination/core/state.ts";
-import type { Returned } from "../../../coordination/engine.ts";
-import type { ApplicationThread } from "../../../coordination/member_context.ts";
-import type { MemberRuntime } from "../../member_runtime.ts";
+import { nameOf } from "../../coordination/core/state.ts";
+import type { Returned } from "../../coordination/engine.ts";
+import type { ApplicationThread } from "../../coordination/member_context.ts";
+import type { MemberRuntime } from "../../member/member_runtime.ts";
 import { HEARTBEAT_MS } from "../protocol.ts";
 import { COUNTER, type SharedMemory, TIME } from "../shared_memory.ts";
 

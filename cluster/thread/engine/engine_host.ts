@@ -3,19 +3,19 @@
  *
  * @module
  */
-import type { Endpoint } from "../../../coordination/engine.ts";
-import { announceExit } from "../../../coordination/exits.ts";
+import type { Endpoint } from "../../coordination/engine.ts";
+import { announceExit } from "../../coordination/exits.ts";
 import type { CallOptions } from "../../../kit/calls.ts";
 import type { LogFields, Logger } from "../../../kit/logger.ts";
 import { within } from "../../../kit/scheduling/clock_waits.ts";
 import type { TlsCredentials } from "../../../transport/http2/options.ts";
-import type { ClusterAdmin } from "../../facade.ts";
-import type { ForwardOutcome } from "../../http/counts.ts";
-import { engineInternalsOf, internalsOf } from "../../internals.ts";
-import { Lifecycle } from "../../lifecycle.ts";
-import type { MemberRuntime } from "../../member_runtime.ts";
-import { EVENT_TYPES } from "../../monitoring/event_map.ts";
-import type { MemberOptions, ResolvedOptions } from "../../resolved_options.ts";
+import type { ClusterAdmin } from "../../member/cluster_access.ts";
+import type { ForwardOutcome } from "../../member/monitoring/counts.ts";
+import { engineInternalsOf, internalsOf } from "../../member/internals.ts";
+import { Lifecycle } from "../../local_lifecycle.ts";
+import type { MemberRuntime } from "../../member/member_runtime.ts";
+import { EVENT_TYPES } from "../../member/monitoring/event_map.ts";
+import type { MemberOptions, ResolvedOptions } from "../../member/resolved_options.ts";
 import { Bridge } from "../bridge/bridge.ts";
 import { methodOf, post, stubOf } from "../bridge/stubs.ts";
 import { type RelayedFetch, serveRelayed } from "../http.ts";

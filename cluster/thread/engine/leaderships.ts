@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { MemberRuntime } from "../../member_runtime.ts";
+import type { MemberRuntime } from "../../member/member_runtime.ts";
 import type { Application } from "../protocol.ts";
 import type { SharedMemory } from "../shared_memory.ts";
 import { whileHeld } from "../user_code.ts";

@@ -1,5 +1,5 @@
-import { NO_STATE, type State } from "../../../coordination/core/state.ts";
-import type { Lifecycle } from "../../lifecycle.ts";
+import { NO_STATE, type State } from "../../coordination/core/state.ts";
+import type { Lifecycle } from "../../local_lifecycle.ts";
 import type { EngineMessage, EngineStatus } from "../protocol.ts";
 import { COUNTER, type SharedMemory } from "../shared_memory.ts";
 import { patchOf } from "../state_patch.ts";

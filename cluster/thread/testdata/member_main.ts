@@ -1,9 +1,9 @@
 // A member with a thread, which its parent drives.
 import process from "node:process";
 import { BroadcastChannel } from "node:worker_threads";
-import { channel, queue } from "../../../messaging/mod.ts";
+import { channel, queue } from "../../services/messaging.ts";
 import * as ck from "../../../mod.ts";
-import { elect, exclusive, objects } from "../../../objects/mod.ts";
+import { elect, exclusive, objects } from "../../services/objects/mod.ts";
 import { serveCalls } from "../../../tests/support/remote.ts";
 
 let cluster: ck.Cluster;

@@ -1,8 +1,8 @@
 // Joins with a thread under the conditions that its argument names, and prints what it finds.
 import process from "node:process";
-import { queue } from "../../../messaging/mod.ts";
+import { queue } from "../../services/messaging.ts";
 import { Cluster } from "../../../mod.ts";
-import { exclusive, objects } from "../../../objects/mod.ts";
+import { exclusive, objects } from "../../services/objects/mod.ts";
 
 const SECRET = "0123456789abcdef0123456789abcdef";
 const quiet = { listen: "127.0.0.1:0", logger: false, partitions: 2, drainTimeoutMs: 0 } as const;

@@ -3,9 +3,9 @@
  *
  * @module
  */
-import type { CleanCursor } from "../../../adapters/bullmq/core/removal.ts";
-import { BULLMQ_NAMESPACE } from "../../../store/core/keys.ts";
-import { queue } from "../../../messaging/mod.ts";
+import type { CleanCursor } from "../../../cluster/services/bullmq/core/removal.ts";
+import { BULLMQ_NAMESPACE } from "../../../cluster/store/core/keys.ts";
+import { queue } from "../../../cluster/services/messaging.ts";
 import { keyIn, PARTITIONS, type Process, TIMES } from "../process.ts";
 import { fullestOf, isFull, replicasOf } from "../store/budget.ts";
 import { checkBackup, checkSmallUsers, expect, replace } from "./checks.ts";

@@ -1,6 +1,6 @@
 import { bug, type ClusterBug } from "../../planted/cluster.ts";
 
-const CORE = "adapters/bullmq/core";
+const CORE = "cluster/services/bullmq/core";
 
 function tripping(trips: string, ...planted: Parameters<typeof bug>): ClusterBug {
   return { ...bug(...planted), trips };
@@ -14,7 +14,7 @@ export const boundsBugs: readonly ClusterBug[] = [
     "< MAX_VISITS",
   ]),
   tripping("flow was accepted", "change-size-unchecked", "A change of any size is appended.", [
-    "store/core/executor.ts",
+    "cluster/store/core/executor.ts",
     "fitsMessage(outcome, this.#options.limits.maxChangeBytes)",
     "true",
   ]),
@@ -29,7 +29,7 @@ export const boundsBugs: readonly ClusterBug[] = [
     "json",
   ]),
   tripping("a small bullmq", "queues-count-as-one", "A large queue of BullMQ blocks the others.", [
-    "adapters/bullmq/engine/memory.ts",
+    "cluster/services/bullmq/engine/memory.ts",
     "bullmq.isCrowded || bullmq.large.includes(queue)",
     "true",
   ]),
@@ -49,12 +49,12 @@ export const boundsBugs: readonly ClusterBug[] = [
     'if (score > nowMs) return; if (transaction.now.memory.share >= 1 && id.startsWith("repeat:")) continue;',
   ]),
   tripping("cannot be restored", "large-frame-refused", "A reader refuses frames above 16 MiB.", [
-    "cluster/backup/format.ts",
+    "cluster/member/backup/format.ts",
     "isSmall ? SMALL_FRAME_BYTES : maxFrameBytes",
     "SMALL_FRAME_BYTES",
   ]),
   tripping("is not ready", "repairs-stop-early", "Repairs wait at 150 % of the budget.", [
-    "store/memory/budget.ts",
+    "cluster/store/memory/budget.ts",
     "totalBytes <= this.processLimitBytes() * REPAIR_LIMIT_SHARE",
     "false",
   ]),

@@ -4,9 +4,9 @@
  * @module
  */
 import { Cluster } from "../../../cluster/mod.ts";
-import { memory } from "../../../coordination/memory/memory.ts";
-import { LAST_TOKEN } from "../../../messaging/queue/core/records.ts";
-import type { Entries } from "../../../store/core/entries.ts";
+import { memory } from "../../../cluster/coordination/memory/memory.ts";
+import { LAST_TOKEN } from "../../../cluster/services/queues/core/records.ts";
+import type { Entries } from "../../../cluster/store/core/entries.ts";
 import { synchronizeClocks } from "../clocks.ts";
 import { onEngineStart, PARTITIONS, type Process, replicaOf, TIMES } from "../process.ts";
 import { isFull } from "../store/budget.ts";

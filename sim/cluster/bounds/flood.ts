@@ -1,4 +1,4 @@
-import type { State } from "../../../coordination/core/state.ts";
+import type { State } from "../../../cluster/coordination/core/state.ts";
 import type { Prng } from "../../../kit/pure/prng.ts";
 import { Losses } from "../losses.ts";
 import { type Process, sleep } from "../process.ts";

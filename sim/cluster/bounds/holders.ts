@@ -3,15 +3,15 @@
  *
  * @module
  */
-import { Channels, Connection } from "../../../adapters/bullmq/api/connection.ts";
-import { linkTo } from "../../../adapters/bullmq/api/link.ts";
-import type { NewJob } from "../../../adapters/bullmq/core/add.ts";
-import { FAILURE } from "../../../adapters/bullmq/core/failures.ts";
-import { decodeBody, encodeBody } from "../../../adapters/bullmq/core/records.ts";
-import { ClusterError } from "../../../coordination/errors.ts";
-import { queue } from "../../../messaging/mod.ts";
-import { objects } from "../../../objects/objects.ts";
-import type { Objects, Self } from "../../../objects/types.ts";
+import { Channels, Connection } from "../../../cluster/services/bullmq/api/connection.ts";
+import { linkTo } from "../../../cluster/services/bullmq/api/link.ts";
+import type { NewJob } from "../../../cluster/services/bullmq/core/add.ts";
+import { FAILURE } from "../../../cluster/services/bullmq/core/failures.ts";
+import { decodeBody, encodeBody } from "../../../cluster/services/bullmq/core/records.ts";
+import { ClusterError } from "../../../cluster/coordination/errors.ts";
+import { queue } from "../../../cluster/services/messaging.ts";
+import { objects } from "../../../cluster/services/objects/objects.ts";
+import type { Objects, Self } from "../../../cluster/services/objects/types.ts";
 import { partitionOf, type Process } from "../process.ts";
 import { BULLMQ_PARTITION } from "./invariants.ts";
 

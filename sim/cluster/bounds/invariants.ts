@@ -1,8 +1,8 @@
 import { Buffer } from "node:buffer";
-import { type Change, MAX_CHANGE_BYTES } from "../../../store/core/change.ts";
-import { BULLMQ } from "../../../store/core/keys.ts";
-import type { MemberRuntime } from "../../../cluster/member_runtime.ts";
-import type { Replicas } from "../../../store/server/replicas.ts";
+import { type Change, MAX_CHANGE_BYTES } from "../../../cluster/store/core/change.ts";
+import { BULLMQ } from "../../../cluster/store/core/keys.ts";
+import type { MemberRuntime } from "../../../cluster/member/member_runtime.ts";
+import type { Replicas } from "../../../cluster/store/server/replicas.ts";
 import { onEngineStart, partitionOf, type Process } from "../process.ts";
 import type { Workload } from "../scenario.ts";
 import type { ClusterWorld } from "../world.ts";

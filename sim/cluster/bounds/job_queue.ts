@@ -1,9 +1,9 @@
-import { type Channels, Connection } from "../../../adapters/bullmq/api/connection.ts";
-import type { Attempt } from "../../../adapters/bullmq/core/attempts.ts";
-import type { Claim, Claimed } from "../../../adapters/bullmq/core/claims.ts";
-import { FAILURE } from "../../../adapters/bullmq/core/failures.ts";
-import { decodeBody, type JobState } from "../../../adapters/bullmq/core/records.ts";
-import type { Retention } from "../../../adapters/bullmq/core/options.ts";
+import { type Channels, Connection } from "../../../cluster/services/bullmq/api/connection.ts";
+import type { Attempt } from "../../../cluster/services/bullmq/core/attempts.ts";
+import type { Claim, Claimed } from "../../../cluster/services/bullmq/core/claims.ts";
+import { FAILURE } from "../../../cluster/services/bullmq/core/failures.ts";
+import { decodeBody, type JobState } from "../../../cluster/services/bullmq/core/records.ts";
+import type { Retention } from "../../../cluster/services/bullmq/core/options.ts";
 import { pause } from "../../../kit/scheduling/clock_waits.ts";
 import type { ClusterWorld } from "../world.ts";
 import { dataOf, jobOf } from "./holders.ts";

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { queue } from "../../../messaging/mod.ts";
+import { queue } from "../../../cluster/services/messaging.ts";
 import { oneOf } from "../../draw.ts";
 import { checkBackup, expect, replace } from "./checks.ts";
 import { jobOf, type Kind, KINDS } from "./holders.ts";

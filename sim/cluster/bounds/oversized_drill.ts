@@ -4,9 +4,9 @@
  *
  * @module
  */
-import type { FlowNode } from "../../../adapters/bullmq/core/add.ts";
-import { JOB_STATES } from "../../../adapters/bullmq/core/records.ts";
-import { MAX_CHANGE_BYTES } from "../../../store/core/change.ts";
+import type { FlowNode } from "../../../cluster/services/bullmq/core/add.ts";
+import { JOB_STATES } from "../../../cluster/services/bullmq/core/records.ts";
+import { MAX_CHANGE_BYTES } from "../../../cluster/store/core/change.ts";
 import { expect, replace } from "./checks.ts";
 import { jobOf } from "./holders.ts";
 import { KIB } from "./invariants.ts";

@@ -1,5 +1,5 @@
-import { Channels } from "../../../adapters/bullmq/api/connection.ts";
-import { queue } from "../../../messaging/mod.ts";
+import { Channels } from "../../../cluster/services/bullmq/api/connection.ts";
+import { queue } from "../../../cluster/services/messaging.ts";
 import { linkThrough } from "../bullmq/client.ts";
 import type { Clients } from "../clients/clients.ts";
 import { type Process, sleep } from "../process.ts";

@@ -1,7 +1,7 @@
 import { bug, type ClusterBug } from "../../planted/cluster.ts";
 
-const CHANNEL = "adapters/bullmq/api/channel.ts";
-const TRANSITIONS = "adapters/bullmq/core/transitions.ts";
+const CHANNEL = "cluster/services/bullmq/api/channel.ts";
+const TRANSITIONS = "cluster/services/bullmq/core/transitions.ts";
 
 function tripping(trips: string, ...planted: Parameters<typeof bug>): ClusterBug {
   return { ...bug(...planted), trips };
@@ -10,12 +10,12 @@ function tripping(trips: string, ...planted: Parameters<typeof bug>): ClusterBug
 /** At least one bug for each guarantee of BullMQ's backend. */
 export const bullmqBugs: readonly ClusterBug[] = [
   tripping("was lost", "batch-acknowledged-early", "A leader responds before the commit.", [
-    "store/core/executor.ts",
+    "cluster/store/core/executor.ts",
     "done(response, position, epoch), position);",
     "done(response, position, epoch), 0);",
   ]),
   tripping("exists in part", "refused-flow-kept", "The jobs before a refused one are added.", [
-    "adapters/bullmq/core/add.ts",
+    "cluster/services/bullmq/core/add.ts",
     "return { refusal, position };",
     "return nodes.slice(0, position).map((one) => addJob(transaction.queue(one.queue), one.job)), { refusal, position };",
   ]),
@@ -40,17 +40,17 @@ export const bullmqBugs: readonly ClusterBug[] = [
     "?? 0",
   ]),
   tripping("in a failover", "locks-age-in-stall", "Locks age while a commit is stalled.", [
-    "adapters/bullmq/engine/lock_clock.ts",
+    "cluster/services/bullmq/engine/lock_clock.ts",
     "STALL_MS = 250",
     "STALL_MS = 1e9",
   ]),
   tripping("was not committed", "events-before-commit", "Listeners get uncommitted events.", [
-    "adapters/bullmq/engine/leader.ts",
+    "cluster/services/bullmq/engine/leader.ts",
     "!Array.isArray(wakeup)",
     "true",
   ]),
   tripping("missed", "event-ids-fall", "A new leader takes event ids from its clock alone.", [
-    "adapters/bullmq/core/partition.ts",
+    "cluster/services/bullmq/core/partition.ts",
     "Math.max(this.lastEventMs, entry.score)",
     "0",
   ]),

@@ -1,4 +1,4 @@
-import { type Link, linkTo } from "../../../adapters/bullmq/api/link.ts";
+import { type Link, linkTo } from "../../../cluster/services/bullmq/api/link.ts";
 import { Pacer } from "../../../kit/scheduling/pacer.ts";
 import type { SimClient } from "../clients/client.ts";
 

@@ -1,5 +1,5 @@
-import type { QueueEvent } from "../../../adapters/bullmq/core/event_stream.ts";
-import type { JobText } from "../../../adapters/bullmq/core/reads.ts";
+import type { QueueEvent } from "../../../cluster/services/bullmq/core/event_stream.ts";
+import type { JobText } from "../../../cluster/services/bullmq/core/reads.ts";
 import type { ClusterWorld } from "../world.ts";
 
 /** One call that adds a job or a flow. Each job has a unique name, which is also its body. */

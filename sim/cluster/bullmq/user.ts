@@ -1,8 +1,8 @@
-import { type Channels, Connection } from "../../../adapters/bullmq/api/connection.ts";
-import { Presence } from "../../../adapters/bullmq/api/presence.ts";
-import type { FlowNode, NewJob } from "../../../adapters/bullmq/core/add.ts";
-import type { Claim, Claimed } from "../../../adapters/bullmq/core/claims.ts";
-import { ClusterError } from "../../../coordination/errors.ts";
+import { type Channels, Connection } from "../../../cluster/services/bullmq/api/connection.ts";
+import { Presence } from "../../../cluster/services/bullmq/api/presence.ts";
+import type { FlowNode, NewJob } from "../../../cluster/services/bullmq/core/add.ts";
+import type { Claim, Claimed } from "../../../cluster/services/bullmq/core/claims.ts";
+import { ClusterError } from "../../../cluster/coordination/errors.ts";
 import { pause } from "../../../kit/scheduling/clock_waits.ts";
 import type { ClusterWorld } from "../world.ts";
 import type { Add, Ledger, Listening } from "./ledger.ts";

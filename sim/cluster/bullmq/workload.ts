@@ -1,9 +1,9 @@
-import { Channels, Connection } from "../../../adapters/bullmq/api/connection.ts";
-import { linkTo } from "../../../adapters/bullmq/api/link.ts";
-import type { QueueEvent } from "../../../adapters/bullmq/core/event_stream.ts";
-import type { JobText } from "../../../adapters/bullmq/core/reads.ts";
-import { JOB_STATES } from "../../../adapters/bullmq/core/records.ts";
-import type { State } from "../../../coordination/core/state.ts";
+import { Channels, Connection } from "../../../cluster/services/bullmq/api/connection.ts";
+import { linkTo } from "../../../cluster/services/bullmq/api/link.ts";
+import type { QueueEvent } from "../../../cluster/services/bullmq/core/event_stream.ts";
+import type { JobText } from "../../../cluster/services/bullmq/core/reads.ts";
+import { JOB_STATES } from "../../../cluster/services/bullmq/core/records.ts";
+import type { State } from "../../../cluster/coordination/core/state.ts";
 import type { Prng } from "../../../kit/pure/prng.ts";
 import { pause } from "../../../kit/scheduling/clock_waits.ts";
 import type { Clients } from "../clients/clients.ts";

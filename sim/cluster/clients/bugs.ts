@@ -5,7 +5,7 @@
  */
 import { bug, type ClusterBug, tripping } from "../../planted/cluster.ts";
 
-const REQUESTS = "store/client/client.ts";
+const REQUESTS = "cluster/store/caller/store_caller.ts";
 
 const unordered = bug(
   "client-calls-unordered",
@@ -21,7 +21,7 @@ const renumbered = bug(
   "client-retry-is-new",
   "A write that another member relays is a new request.",
   [
-    "cluster/clients/operation_relay.ts",
+    "cluster/member/relay/operation_relay.ts",
     "this.#calls++;",
     "this.#calls++; sent.request &&= [this.#context.local.member + sent.request[0], sent.request[1], sent.request[2]];",
   ],
@@ -31,14 +31,14 @@ export const clientStoreBugs: readonly ClusterBug[] = [
   ...tripping("call order of client", [
     unordered,
     bug("client-clear-overtaken", "A client's clear deletes a later set.", [
-      "store/client/prefix_calls.ts",
+      "cluster/store/caller/prefix_calls.ts",
       "requests.order.hold(prefix,",
       'requests.order.hold("session" in context ? "none" : prefix,',
     ]),
   ]),
   ...tripping("saves left", [
     bug("client-saves-named", "Each write of a client is kept under an id for five minutes.", [
-      "store/client/operations.ts",
+      "cluster/store/caller/operations.ts",
       "const { type, key } = first;",
       'const { type, key } = first; if ("session" in this.#context) id ??= requests.uniqueName();',
     ]),
@@ -58,14 +58,14 @@ export const clientQueueBugs: readonly ClusterBug[] = [unordered, renumbered];
 export const clientDeployBugs: readonly ClusterBug[] = [
   ...tripping("a subscriber missed", [
     bug("clients-not-dismissed", "A member closes without asking its clients to move.", [
-      "cluster/clients/followers.ts",
+      "cluster/member/relay/followers.ts",
       "if (!hasOther ||",
       "if (clock ||",
     ]),
   ]),
   ...tripping("twice", [
     bug("overlap-delivered-twice", "A subscriber that moves gets the messages of both streams.", [
-      "client/data/channels.ts",
+      "cluster/services/channels/client/channels.ts",
       "if (this.#isNew(delivery)) ",
       "",
     ]),

@@ -1,9 +1,9 @@
-import type { ClusterClient } from "../../../client/client.ts";
-import type { ClientEngine } from "../../../client/data/engine.ts";
-import { clientInternalsOf, isOutage } from "../../../client/internals.ts";
-import type { Topology } from "../../../client/topology.ts";
-import { hasFeature } from "../../../coordination/core/features.ts";
-import { SimProcess } from "../../../coordination/memory/process.ts";
+import type { ClusterClient } from "../../../cluster/client/client.ts";
+import type { ClientEngine } from "../../../cluster/client/data/caller.ts";
+import { clientInternalsOf, isOutage } from "../../../cluster/client/internals.ts";
+import type { Topology } from "../../../cluster/client/topology.ts";
+import { hasFeature } from "../../../cluster/coordination/core/features.ts";
+import { SimProcess } from "../../../cluster/coordination/memory/process.ts";
 import { SILENT } from "../../../kit/logger.ts";
 import type { Prng } from "../../../kit/pure/prng.ts";
 import { type Process, runtimeOf, sleep } from "../process.ts";

@@ -1,5 +1,5 @@
-import type { ClusterClient } from "../../../client/client.ts";
-import type { State } from "../../../coordination/core/state.ts";
+import type { ClusterClient } from "../../../cluster/client/client.ts";
+import type { State } from "../../../cluster/coordination/core/state.ts";
 import { Losses } from "../losses.ts";
 import { keyIn, PARTITIONS, REPLICAS, runtimeOf, sleep, TIMES } from "../process.ts";
 import type { Workload } from "../scenario.ts";

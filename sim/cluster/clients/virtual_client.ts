@@ -3,15 +3,15 @@
  *
  * @module
  */
-import { Cache } from "../../../client/cache.ts";
-import { clientOf } from "../../../client/create.ts";
-import { openData } from "../../../client/data/open.ts";
-import { type ClientOptions, settingsOf } from "../../../client/options.ts";
-import { Scopes } from "../../../client/scope.ts";
-import { CLIENT_PROTOCOL } from "../../../cluster/clients/protocol.ts";
-import type { ClusterClient } from "../../../client/client.ts";
-import type { Topology } from "../../../client/topology.ts";
-import type { SimulatedHost } from "../../../coordination/coordination.ts";
+import { Cache } from "../../../cluster/client/cache.ts";
+import { clientOf } from "../../../cluster/client/create.ts";
+import { openData } from "../../../cluster/client/data/open.ts";
+import { type ClientOptions, settingsOf } from "../../../cluster/client/options.ts";
+import { Scopes } from "../../../cluster/client/scope.ts";
+import { CLIENT_PROTOCOL } from "../../../cluster/member/relay/protocol.ts";
+import type { ClusterClient } from "../../../cluster/client/client.ts";
+import type { Topology } from "../../../cluster/client/topology.ts";
+import type { SimulatedHost } from "../../../cluster/coordination/coordination.ts";
 import { SILENT } from "../../../kit/logger.ts";
 import { within } from "../../../kit/scheduling/clock_waits.ts";
 import { Pacer } from "../../../kit/scheduling/pacer.ts";

@@ -1,8 +1,8 @@
 import { bug, type ClusterBug } from "../../planted/cluster.ts";
 
-const CORE = "store/core/database/database_replica.ts";
-const LOAD = "store/core/database/load.ts";
-const WRITER = "store/database/writer.ts";
+const CORE = "cluster/store/core/database/database_replica.ts";
+const LOAD = "cluster/store/core/database/load.ts";
+const WRITER = "cluster/store/database/writer.ts";
 
 /** Each breaks one rule of persistence in a database. */
 export const databaseBugs: readonly ClusterBug[] = [
@@ -15,7 +15,7 @@ export const databaseBugs: readonly ClusterBug[] = [
   bug(
     "close-without-flush",
     "A shutdown does not wait for writes that only the leader acknowledged.",
-    ["store/server/write_batches.ts", "local.timing.recoveryMs", "0"],
+    ["cluster/store/server/write_batches.ts", "local.timing.recoveryMs", "0"],
   ),
   // After replication
   bug("database-before-replicas", "The database gets changes that an in-sync replica lacks.", [
@@ -47,17 +47,17 @@ export const databaseBugs: readonly ClusterBug[] = [
     "this.#header.position",
   ]),
   bug("first-page-only", "A load ends after one page.", [
-    "store/database/loader.ts",
+    "cluster/store/database/loader.ts",
     "cursor = page.cursor;",
     "cursor = undefined;",
   ]),
   bug("old-replica-continues", "A replica from before a load is kept.", [
-    "coordination/core/reducer/persistence.ts",
+    "cluster/coordination/core/reducer/persistence.ts",
     "storeGeneration: draft.version,",
     "",
   ]),
   bug("entries-skip-load", "`entries()` skips a partition that is being loaded.", [
-    "store/client/scans.ts",
+    "cluster/store/caller/scans.ts",
     " || isLoading())",
     ")",
   ]),
@@ -108,7 +108,7 @@ export const databaseBugs: readonly ClusterBug[] = [
       "unwritten-called-lost",
       "A load reports the loss of a partition that was never written.",
       [
-        "store/database/loader.ts",
+        "cluster/store/database/loader.ts",
         " && !unwritten",
         "",
       ],
@@ -116,23 +116,23 @@ export const databaseBugs: readonly ClusterBug[] = [
     trips: "declared lost",
   },
   bug("close-without-repair", "A shutdown does not write back what the database has just lost.", [
-    "cluster/shutdown/write_back.ts",
+    "cluster/member/shutdown/write_back.ts",
     "while (!signal.aborted &&",
     "while (signal.aborted &&",
   ]),
   // Switching on, and policies
   bug("copy-without-entries", "A full copy omits what was committed before it.", [
-    "store/core/database/staged_copy.ts",
+    "cluster/store/core/database/staged_copy.ts",
     "batch.addChunk(chunk);",
     "",
   ]),
   bug("safe-before-copy", "A partition counts as persisted before its copy is complete.", [
-    "store/database/database.ts",
+    "cluster/store/database/database.ts",
     "return isRequired && leader",
     "return leader",
   ]),
   bug("optionless-member-admitted", "A member without the option joins.", [
-    "coordination/core/levels.ts",
+    "cluster/coordination/core/levels.ts",
     "|| member.persists",
     "|| true",
   ]),
@@ -142,29 +142,29 @@ export const databaseBugs: readonly ClusterBug[] = [
     "false",
   ]),
   bug("write-before-policy", "A handle writes before its policy is committed.", [
-    "store/database/database.ts",
+    "cluster/store/database/database.ts",
     "this.pendingPolicies.size > 0",
     "false",
   ]),
   // Locks and singletons
   bug("ticket-trusted-after-load", "A caller waits on a ticket that the database has lost.", [
-    "jobs/engine/lock_client.ts",
+    "cluster/services/jobs/engine/lock_client.ts",
     "load = latestLoadOf(context, partition)",
     "load = 0",
   ]),
   bug("singleton-survives-load", "A singleton runs on, although its grant may be lost.", [
-    "jobs/engine/grants.ts",
+    "cluster/services/jobs/engine/grants.ts",
     'hold.grant.kind === "duty"',
     "false",
   ]),
   bug("load-reuses-tokens", "The epoch of a load is below tokens that were issued.", [
-    "coordination/core/versions.ts",
+    "cluster/coordination/core/versions.ts",
     "if (load === undefined) continue;",
     "continue;",
   ]),
   // Bounds
   bug("stall-not-reported", "Health does not name a database that holds writes back.", [
-    "store/database/health.ts",
+    "cluster/store/database/health.ts",
     "if (sinceMs > overdueMs) continue;",
     "continue;",
   ]),

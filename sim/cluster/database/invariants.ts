@@ -1,5 +1,5 @@
-import { NO_STATE, type State } from "../../../coordination/core/state.ts";
-import { replicaId } from "../../../store/server/assignments.ts";
+import { NO_STATE, type State } from "../../../cluster/coordination/core/state.ts";
+import { replicaId } from "../../../cluster/store/server/assignments.ts";
 import { type Process, runtimeOf } from "../process.ts";
 import type { Workload } from "../scenario.ts";
 import type { ClusterWorld } from "../world.ts";

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { elect, exclusive } from "../../../jobs/mod.ts";
+import { elect, exclusive } from "../../../cluster/services/jobs/mod.ts";
 import { partitionOf, runtimeOf, TIMES } from "../process.ts";
 import type { DatabaseFaults } from "./faults.ts";
 

@@ -1,10 +1,10 @@
 import type {
   PartitionStorage,
   PartitionWrite,
-} from "../../../coordination/core/persistence/partition_storage.ts";
-import { KeyValueError } from "../../../coordination/external/key_value.ts";
-import type { SimProcess } from "../../../coordination/memory/process.ts";
-import type { VirtualTime } from "../../../coordination/memory/virtual_time.ts";
+} from "../../../cluster/coordination/core/persistence/partition_storage.ts";
+import { KeyValueError } from "../../../cluster/coordination/external/key_value.ts";
+import type { SimProcess } from "../../../cluster/coordination/memory/process.ts";
+import type { VirtualTime } from "../../../cluster/coordination/memory/virtual_time.ts";
 import type { Prng } from "../../../kit/pure/prng.ts";
 import { type Contents, Tables } from "./tables.ts";
 

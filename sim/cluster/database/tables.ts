@@ -5,8 +5,8 @@ import type {
   PartitionWrite,
   StoredPage,
   StoredRow,
-} from "../../../coordination/core/persistence/partition_storage.ts";
-import { decodeHeader, type Header } from "../../../store/core/database/header.ts";
+} from "../../../cluster/coordination/core/persistence/partition_storage.ts";
+import { decodeHeader, type Header } from "../../../cluster/store/core/database/header.ts";
 
 /** Small, so that loads and purges take several statements. */
 const PAGE_ROWS = 6;

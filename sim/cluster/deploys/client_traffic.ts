@@ -1,5 +1,5 @@
-import type { ClusterClient } from "../../../client/client.ts";
-import { channel } from "../../../messaging/mod.ts";
+import type { ClusterClient } from "../../../cluster/client/client.ts";
+import { channel } from "../../../cluster/services/messaging.ts";
 import type { SimClient } from "../clients/client.ts";
 import type { Clients } from "../clients/clients.ts";
 import type { Slot } from "../world.ts";

@@ -4,7 +4,7 @@ import { bug, type ClusterBug } from "../../planted/cluster.ts";
 export const diskBugs: readonly ClusterBug[] = [
   {
     ...bug("namesake-drops-replicas", "A start on empty directories gives up the real ones.", [
-      "coordination/core/replicas/displaced.ts",
+      "cluster/coordination/core/replicas/displaced.ts",
       "return isOnDisk && inSync.some(",
       "return false && inSync.some(",
     ]),
@@ -12,14 +12,14 @@ export const diskBugs: readonly ClusterBug[] = [
   },
   {
     ...bug("persist-replaces-directory", "A lone member switches to `persist` without its data.", [
-      "coordination/core/replicas/displaced.ts",
+      "cluster/coordination/core/replicas/displaced.ts",
       "if (profile.persists && profile.disk === undefined && state.persistence === undefined) {",
       "if (false) {",
     ]),
     trips: "switch",
   },
   bug("older-log-wins", "An intact majority gives in to a Raft log that has lost its end.", [
-    "coordination/core/bootstrap/forks.ts",
+    "cluster/coordination/core/bootstrap/forks.ts",
     "wins: hasForgotten === prevails",
     "wins: hasForgotten",
   ]),
@@ -28,7 +28,7 @@ export const diskBugs: readonly ClusterBug[] = [
       "loaded-replica-serves",
       "A data log that has lost its end serves without a comparison.",
       [
-        "store/core/replica.ts",
+        "cluster/store/core/replica.ts",
         "this.isUncompared = true;",
         "",
       ],
@@ -37,7 +37,7 @@ export const diskBugs: readonly ClusterBug[] = [
   },
   {
     ...bug("nothing-set-aside", "A replica is deleted without proof, and without a copy.", [
-      "store/server/replicas.ts",
+      "cluster/store/server/replicas.ts",
       "this.#copyJournal(why);",
       "",
     ]),

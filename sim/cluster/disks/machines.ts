@@ -1,10 +1,10 @@
 import type { ClusterOptions } from "../../../cluster/options.ts";
-import type { SimulatedHost } from "../../../coordination/coordination.ts";
-import { etcdKeyValue, ExternalStrategy, keysOf } from "../../../coordination/etcd/mod.ts";
-import { SimProcess } from "../../../coordination/memory/process.ts";
-import { RaftStrategy } from "../../../coordination/raft/raft_strategy.ts";
-import { DiskStorage } from "../../../coordination/storage/disk_storage.ts";
-import type { Strategy, StrategyOptions } from "../../../coordination/strategy.ts";
+import type { SimulatedHost } from "../../../cluster/coordination/coordination.ts";
+import { etcdKeyValue, ExternalStrategy, keysOf } from "../../../cluster/coordination/etcd/mod.ts";
+import { SimProcess } from "../../../cluster/coordination/memory/process.ts";
+import { RaftStrategy } from "../../../cluster/coordination/raft/raft_strategy.ts";
+import { DiskStorage } from "../../../cluster/coordination/storage/disk_storage.ts";
+import type { Strategy, StrategyOptions } from "../../../cluster/coordination/strategy.ts";
 import type { FileSystem } from "../../../kit/files/file_system.ts";
 import type { ProcessTable } from "../../../kit/lock/process_table.ts";
 import type { Prng } from "../../../kit/pure/prng.ts";

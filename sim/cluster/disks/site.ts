@@ -1,4 +1,4 @@
-import { nameOf } from "../../../coordination/core/state.ts";
+import { nameOf } from "../../../cluster/coordination/core/state.ts";
 import type { SimDisk } from "../../disk/disk.ts";
 import { type Process, REPLICAS, summaryOf } from "../process.ts";
 import { ProgressChecks, Violation } from "../progress_checks.ts";

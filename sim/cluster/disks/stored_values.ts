@@ -1,6 +1,6 @@
 import { filesOn } from "../../../raft/wal/_harness_files.ts";
-import type { WalRecord } from "../../../store/core/records.ts";
-import { recover } from "../../../store/wal/folder.ts";
+import type { WalRecord } from "../../../cluster/store/core/records.ts";
+import { recover } from "../../../cluster/store/wal/folder.ts";
 import type { SimDisk } from "../../disk/disk.ts";
 
 const JOURNAL_FILE = /\/(log|snapshot)-\d+$/;

@@ -1,4 +1,4 @@
-import type { SimProcess } from "../../../coordination/memory/process.ts";
+import type { SimProcess } from "../../../cluster/coordination/memory/process.ts";
 import type { FileSystem } from "../../../kit/files/file_system.ts";
 import type { Prng } from "../../../kit/pure/prng.ts";
 import { filesOn } from "../../../raft/wal/_harness_files.ts";

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { hasFeature } from "../../../coordination/core/features.ts";
+import { hasFeature } from "../../../cluster/coordination/core/features.ts";
 import { repairClocks } from "../clocks.ts";
 import { partitionOf, PARTITIONS, type Process, runtimeOf } from "../process.ts";
 import { type Hits, LIMIT, type Visitor } from "./workload.ts";

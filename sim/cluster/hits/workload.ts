@@ -6,8 +6,8 @@
  */
 import { type RateLimitStore, rateLimitStore } from "../../../adapters/rate-limit.ts";
 import type { Prng } from "../../../kit/pure/prng.ts";
-import { isHit, REFUSED } from "../../../store/core/operation.ts";
-import { MAX_PENDING_HIT_BYTES } from "../../../store/memory/partition_limits.ts";
+import { isHit, REFUSED } from "../../../cluster/store/core/operation.ts";
+import { MAX_PENDING_HIT_BYTES } from "../../../cluster/store/memory/partition_limits.ts";
 import { onEngineStart, type Process } from "../process.ts";
 import type { Workload } from "../scenario.ts";
 import type { ClusterWorld } from "../world.ts";

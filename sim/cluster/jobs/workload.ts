@@ -1,7 +1,7 @@
-import type { State } from "../../../coordination/core/state.ts";
+import type { State } from "../../../cluster/coordination/core/state.ts";
 import type { Held } from "../../../cluster/mod.ts";
 import type { Prng } from "../../../kit/pure/prng.ts";
-import { coordinator, elect, exclusive, once } from "../../../jobs/mod.ts";
+import { coordinator, elect, exclusive, once } from "../../../cluster/services/jobs/mod.ts";
 import { partitionOf, type Process } from "../process.ts";
 import { isLossyLoad } from "../losses.ts";
 import type { Workload } from "../scenario.ts";

@@ -4,13 +4,13 @@
  *
  * @module
  */
-import { Channels, Connection } from "../../../adapters/bullmq/api/connection.ts";
-import type { ClusterClient } from "../../../client/client.ts";
-import { jobServiceOf } from "../../../jobs/engine/job_service.ts";
-import { coordinator, exclusive } from "../../../jobs/mod.ts";
-import { channel, queue } from "../../../messaging/mod.ts";
-import { HIT_LIMIT } from "../../../store/client/arguments.ts";
-import { CLAIMS } from "../../../store/core/keys.ts";
+import { Channels, Connection } from "../../../cluster/services/bullmq/api/connection.ts";
+import type { ClusterClient } from "../../../cluster/client/client.ts";
+import { jobServiceOf } from "../../../cluster/services/jobs/engine/job_service.ts";
+import { coordinator, exclusive } from "../../../cluster/services/jobs/mod.ts";
+import { channel, queue } from "../../../cluster/services/messaging.ts";
+import { HIT_LIMIT } from "../../../cluster/store/caller/arguments.ts";
+import { CLAIMS } from "../../../cluster/store/core/keys.ts";
 import { linkThrough } from "../bullmq/client.ts";
 import type { SimClient } from "../clients/client.ts";
 import { partitionOf, type Process, replicaOf, runtimeOf } from "../process.ts";

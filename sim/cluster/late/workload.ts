@@ -1,9 +1,9 @@
-import type { ClusterClient } from "../../../client/client.ts";
-import type { State } from "../../../coordination/core/state.ts";
-import { hasFeature } from "../../../coordination/core/features.ts";
-import type { Held } from "../../../coordination/leaderships.ts";
-import { exclusive } from "../../../jobs/mod.ts";
-import { objects } from "../../../objects/mod.ts";
+import type { ClusterClient } from "../../../cluster/client/client.ts";
+import type { State } from "../../../cluster/coordination/core/state.ts";
+import { hasFeature } from "../../../cluster/coordination/core/features.ts";
+import type { Held } from "../../../cluster/coordination/leaderships.ts";
+import { exclusive } from "../../../cluster/services/jobs/mod.ts";
+import { objects } from "../../../cluster/services/objects/mod.ts";
 import type { SimClient } from "../clients/client.ts";
 import type { Clients } from "../clients/clients.ts";
 import { Losses } from "../losses.ts";

@@ -7,9 +7,9 @@
  */
 import { type RateLimitStore, rateLimitStore } from "../../../adapters/rate-limit.ts";
 import { limiterKey } from "../../../adapters/rate-limit/local_limiter.ts";
-import type { State } from "../../../coordination/core/state.ts";
+import type { State } from "../../../cluster/coordination/core/state.ts";
 import type { Prng } from "../../../kit/pure/prng.ts";
-import { storeNamespace } from "../../../store/core/keys.ts";
+import { storeNamespace } from "../../../cluster/store/core/keys.ts";
 import { Losses } from "../losses.ts";
 import { partitionOf, type Process, replicaOf } from "../process.ts";
 import type { Workload } from "../scenario.ts";

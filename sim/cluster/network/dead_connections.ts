@@ -1,5 +1,5 @@
-import type { SimConn } from "../../../coordination/memory/conn.ts";
-import type { SimTransport } from "../../../coordination/memory/network.ts";
+import type { SimConn } from "../../../cluster/coordination/memory/conn.ts";
+import type { SimTransport } from "../../../cluster/coordination/memory/network.ts";
 import { pause } from "../../../kit/scheduling/clock_waits.ts";
 import type { CheckResult } from "../../../transport/liveness/core/stall_detector.ts";
 import { LivenessMonitor, type Watch } from "../../../transport/liveness/monitor.ts";

@@ -1,7 +1,7 @@
 import { Buffer } from "node:buffer";
 import type { ClusterOptions } from "../../../cluster/options.ts";
-import { memberWithSession } from "../../../coordination/core/state.ts";
-import type { SimConn } from "../../../coordination/memory/conn.ts";
+import { memberWithSession } from "../../../cluster/coordination/core/state.ts";
+import type { SimConn } from "../../../cluster/coordination/memory/conn.ts";
 import { named } from "../../../transport/protocols/negotiation.ts";
 import type { Process } from "../process.ts";
 import { KEYS, ProgressChecks, Violation } from "../progress_checks.ts";

@@ -5,8 +5,8 @@
  * @module
  */
 import type { ClusterOptions, DataProvider, Hooks, Member } from "../../../cluster/mod.ts";
-import type { State } from "../../../coordination/core/state.ts";
-import type { PartitionId } from "../../../coordination/placement/mod.ts";
+import type { State } from "../../../cluster/coordination/core/state.ts";
+import type { PartitionId } from "../../../cluster/coordination/placement/mod.ts";
 import type { Prng } from "../../../kit/pure/prng.ts";
 import { PARTITIONS, type Process } from "../process.ts";
 import type { Workload } from "../scenario.ts";

@@ -1,8 +1,8 @@
 import { bug, type ClusterBug } from "../../planted/cluster.ts";
 
-const CORE = "messaging/queue/core/partition_queues.ts";
-const INDEX = "messaging/queue/core/task_index.ts";
-const LOAD = "messaging/queue/core/load.ts";
+const CORE = "cluster/services/queues/core/partition_queues.ts";
+const INDEX = "cluster/services/queues/core/task_index.ts";
+const LOAD = "cluster/services/queues/core/load.ts";
 
 /** The bugs that the trials of the controls must find. */
 export const controlBugs: readonly ClusterBug[] = [
@@ -17,7 +17,7 @@ export const controlBugs: readonly ClusterBug[] = [
     "[]",
   ]),
   bug("key-keeps-its-turn", "The key with the oldest task always goes first.", [
-    "messaging/queue/core/ready_tasks.ts",
+    "cluster/services/queues/core/ready_tasks.ts",
     "++this.#lastTurn",
     "task.sequence",
   ]),
@@ -47,12 +47,12 @@ export const controlBugs: readonly ClusterBug[] = [
     "return;",
   ]),
   bug("pause-resolves-early", "A pause or a policy is acknowledged before the leaders have it.", [
-    "messaging/queue/engine/policies.ts",
+    "cluster/services/queues/caller/policies.ts",
     "await appliedByLeaders(context, signal);",
     "",
   ]),
   bug("policy-ends-pause", "A change of the policy resumes a paused queue.", [
-    "coordination/core/reducer/queues.ts",
+    "cluster/coordination/core/reducer/queues.ts",
     "paused = before?.paused",
     "paused = false",
   ]),
@@ -67,22 +67,22 @@ export const controlBugs: readonly ClusterBug[] = [
     "false",
   ]),
   bug("failed-tasks-never-expire", "A leader sets no timer for the retention of failed tasks.", [
-    "messaging/queue/engine/leader.ts",
+    "cluster/services/queues/engine/leader.ts",
     "expiring.has(queue) ? Infinity : index.nextExpiryMs",
     "Infinity",
   ]),
   bug("batch-mixes-priorities", "A batch gives all its tasks the priority of the first.", [
-    "messaging/queue/engine/add_batches.ts",
+    "cluster/services/queues/caller/add_batches.ts",
     " && first.priority === add.priority",
     "",
   ]),
   bug("call-order-unchecked", "A leader appends a pipelined add before its predecessor.", [
-    "store/core/executor.ts",
+    "cluster/store/core/executor.ts",
     "!this.#order.isNext(stamp)",
     'type !== "call" && !this.#order.isNext(stamp)',
   ]),
   bug("keyed-batch-overtakes", "A batch of one key does not wait for earlier adds.", [
-    "messaging/queue/engine/add_batches.ts",
+    "cluster/services/queues/caller/add_batches.ts",
     "isOrdered: key !== undefined",
     "isOrdered: false",
   ]),

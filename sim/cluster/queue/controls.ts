@@ -1,5 +1,5 @@
-import { hasFeature } from "../../../coordination/core/features.ts";
-import type { State } from "../../../coordination/core/state.ts";
+import { hasFeature } from "../../../cluster/coordination/core/features.ts";
+import type { State } from "../../../cluster/coordination/core/state.ts";
 import type { Prng } from "../../../kit/pure/prng.ts";
 import { repairClocks } from "../clocks.ts";
 import { Losses } from "../losses.ts";
@@ -8,7 +8,7 @@ import type { Workload } from "../scenario.ts";
 import type { ClusterWorld } from "../world.ts";
 import { Trial } from "./trial.ts";
 import { TRIALS } from "./trials.ts";
-import { QUEUE_SERVICE } from "../../../messaging/queue/engine/method.ts";
+import { QUEUE_SERVICE } from "../../../cluster/services/queues/caller/method.ts";
 
 /** Runs the trials of the queue controls at random under faults, and all of them afterwards. */
 export class ControlsWorkload implements Workload {

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { Task } from "../../../messaging/mod.ts";
+import type { Task } from "../../../cluster/services/messaging.ts";
 import type { Process } from "../process.ts";
 import type { ClusterWorld } from "../world.ts";
 

@@ -1,11 +1,15 @@
-import { policyOf } from "../../../messaging/queue/engine/arguments.ts";
-import type { Claimed, ClaimScope, Report } from "../../../messaging/queue/core/commands.ts";
-import { policiesOf } from "../../../messaging/queue/engine/policies.ts";
-import { sendCommand } from "../../../messaging/queue/engine/send.ts";
+import { policyOf } from "../../../cluster/services/queues/caller/arguments.ts";
+import type {
+  Claimed,
+  ClaimScope,
+  Report,
+} from "../../../cluster/services/queues/core/commands.ts";
+import { policiesOf } from "../../../cluster/services/queues/caller/policies.ts";
+import { sendCommand } from "../../../cluster/services/queues/caller/send.ts";
 import { SILENT } from "../../../kit/logger.ts";
-import { type Queue, queue, type QueueOptions } from "../../../messaging/mod.ts";
-import { Attempt } from "../../../messaging/queue/engine/attempt.ts";
-import type { StoreContext } from "../../../store/client/member.ts";
+import { type Queue, queue, type QueueOptions } from "../../../cluster/services/messaging.ts";
+import { Attempt } from "../../../cluster/services/queues/worker/attempt.ts";
+import type { StoreContext } from "../../../cluster/store/caller/member.ts";
 import { keyIn, type Process, runtimeOf, sleep } from "../process.ts";
 
 /** Options of {@link Trial}. */

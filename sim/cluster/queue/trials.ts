@@ -3,15 +3,15 @@
  *
  * @module
  */
-import { hasFeature } from "../../../coordination/core/features.ts";
-import { ClusterError } from "../../../coordination/errors.ts";
-import { addBatchesOf } from "../../../messaging/queue/engine/add_batches.ts";
-import { taskSettingsOf } from "../../../messaging/queue/engine/arguments.ts";
-import { MIN_CLIENT_SESSION } from "../../../messaging/queue/core/claim_expiry.ts";
-import type { TaskOutcome } from "../../../messaging/queue/core/commands.ts";
-import { taskName } from "../../../messaging/queue/core/records.ts";
-import { sendCommand, sendQuery } from "../../../messaging/queue/engine/send.ts";
-import { CallStats } from "../../../store/stats.ts";
+import { hasFeature } from "../../../cluster/coordination/core/features.ts";
+import { ClusterError } from "../../../cluster/coordination/errors.ts";
+import { addBatchesOf } from "../../../cluster/services/queues/caller/add_batches.ts";
+import { taskSettingsOf } from "../../../cluster/services/queues/caller/arguments.ts";
+import { MIN_CLIENT_SESSION } from "../../../cluster/services/queues/core/claim_expiry.ts";
+import type { TaskOutcome } from "../../../cluster/services/queues/core/commands.ts";
+import { taskName } from "../../../cluster/services/queues/core/records.ts";
+import { sendCommand, sendQuery } from "../../../cluster/services/queues/caller/send.ts";
+import { CallStats } from "../../../cluster/store/stats.ts";
 import type { Trial } from "./trial.ts";
 
 /** Longer than most trials, also by skewed clocks. */

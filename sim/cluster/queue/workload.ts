@@ -1,6 +1,6 @@
-import type { State } from "../../../coordination/core/state.ts";
+import type { State } from "../../../cluster/coordination/core/state.ts";
 import type { Prng } from "../../../kit/pure/prng.ts";
-import { type Queue, queue, type Task } from "../../../messaging/mod.ts";
+import { type Queue, queue, type Task } from "../../../cluster/services/messaging.ts";
 import type { SimClient } from "../clients/client.ts";
 import { Losses } from "../losses.ts";
 import { keyIn, partitionOf, PARTITIONS, type Process, sleep } from "../process.ts";

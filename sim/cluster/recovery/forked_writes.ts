@@ -1,7 +1,7 @@
-import { awaitedMembers } from "../../../coordination/core/replicas/recovery.ts";
-import type { MemberId, State } from "../../../coordination/core/state.ts";
+import { awaitedMembers } from "../../../cluster/coordination/core/replicas/recovery.ts";
+import type { MemberId, State } from "../../../cluster/coordination/core/state.ts";
 import type { Prng } from "../../../kit/pure/prng.ts";
-import { storeNamespace } from "../../../store/core/keys.ts";
+import { storeNamespace } from "../../../cluster/store/core/keys.ts";
 import { Losses } from "../losses.ts";
 import { partitionOf, PARTITIONS, type Process, replicaOf, sleep, TIMES } from "../process.ts";
 import type { Workload } from "../scenario.ts";

@@ -1,4 +1,4 @@
-import { SupersededError } from "../../../coordination/faults.ts";
+import { SupersededError } from "../../../cluster/coordination/faults.ts";
 import { generationOf, type Process, TIMES } from "../process.ts";
 import type { Workload } from "../scenario.ts";
 import type { ClusterWorld, Slot } from "../world.ts";

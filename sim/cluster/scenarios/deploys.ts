@@ -1,6 +1,6 @@
-import { etcdKeyValue, ExternalStrategy, keysOf } from "../../../coordination/etcd/mod.ts";
-import { RaftStrategy } from "../../../coordination/raft/raft_strategy.ts";
-import { MemoryStorage } from "../../../coordination/storage/member_storage.ts";
+import { etcdKeyValue, ExternalStrategy, keysOf } from "../../../cluster/coordination/etcd/mod.ts";
+import { RaftStrategy } from "../../../cluster/coordination/raft/raft_strategy.ts";
+import { MemoryStorage } from "../../../cluster/coordination/storage/member_storage.ts";
 import { bug, type ClusterBug } from "../../planted/cluster.ts";
 import { clientDeployBugs } from "../clients/bugs.ts";
 import { Clients, hasClients } from "../clients/clients.ts";
@@ -12,7 +12,7 @@ import { EtcdModel } from "../etcd_model.ts";
 import type { Scenario } from "../scenario.ts";
 import type { ClusterWorld } from "../world.ts";
 
-const REPLICAS = "coordination/core/replicas";
+const REPLICAS = "cluster/coordination/core/replicas";
 
 const bugs: readonly ClusterBug[] = [
   {
@@ -49,7 +49,7 @@ const bugs: readonly ClusterBug[] = [
   },
   {
     ...bug("gone-members-awaited", "A recovery waits for members that are known to be gone.", [
-      "coordination/raft/group.ts",
+      "cluster/coordination/raft/group.ts",
       "gone.includes(id)",
       "false",
     ]),
@@ -57,7 +57,7 @@ const bugs: readonly ClusterBug[] = [
   },
   {
     ...bug("clean-stop-drops-vote", "A member that closes with its disk gives up its vote.", [
-      "cluster/shutdown/votes.ts",
+      "cluster/member/shutdown/votes.ts",
       "...(keepsVote && { keepsVote })",
       "...(keepsVote && {})",
     ]),

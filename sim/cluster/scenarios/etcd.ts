@@ -1,4 +1,4 @@
-import { etcdKeyValue, ExternalStrategy, keysOf } from "../../../coordination/etcd/mod.ts";
+import { etcdKeyValue, ExternalStrategy, keysOf } from "../../../cluster/coordination/etcd/mod.ts";
 import type { ClusterBug } from "../../planted/cluster.ts";
 import { EtcdModel } from "../etcd_model.ts";
 import { PersistentStorage } from "../persistent_storage.ts";
@@ -140,7 +140,7 @@ function bug(name: string, what: string, [file, search, replace]: readonly strin
   return {
     name,
     what,
-    patches: [{ file: `coordination/${file}`, search: search!, replace: replace! }],
+    patches: [{ file: `cluster/coordination/${file}`, search: search!, replace: replace! }],
   };
 }
 

@@ -4,10 +4,10 @@ import { Hits } from "../hits/workload.ts";
 import type { Scenario } from "../scenario.ts";
 import { mixedVersions } from "../store/mixed_versions.ts";
 
-const HITS = "store/core/pending_hits.ts";
-const EXECUTOR = "store/core/executor.ts";
-const LEADER = "store/core/leader.ts";
-const ROUTER = "store/server/router.ts";
+const HITS = "cluster/store/core/pending_hits.ts";
+const EXECUTOR = "cluster/store/core/executor.ts";
+const LEADER = "cluster/store/core/leader.ts";
+const ROUTER = "cluster/store/server/router.ts";
 
 const bugs: readonly ClusterBug[] = [
   ...tripping("counted too high", [
@@ -27,7 +27,7 @@ const bugs: readonly ClusterBug[] = [
       "false",
     ]),
     bug("pending-client-forgotten", "A heartbeat forgets the numbers of pending hits.", [
-      "store/core/log_tail.ts",
+      "cluster/store/core/log_tail.ts",
       "hits.hasClient(client)",
       "false",
     ]),

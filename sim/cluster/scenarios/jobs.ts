@@ -14,7 +14,7 @@ export const scenario: Scenario = {
       name: "offer-before-save",
       what: "A grant is offered before it is stored.",
       patches: [{
-        file: "jobs/engine/scheduler.ts",
+        file: "cluster/services/jobs/engine/scheduler.ts",
         search: "!await store.committed(after) || ",
         replace: "",
       }],
@@ -23,7 +23,7 @@ export const scenario: Scenario = {
       name: "unreachable-is-dead",
       what: "An unreachable lock holder is treated as dead.",
       patches: [{
-        file: "jobs/engine/scheduler.ts",
+        file: "cluster/services/jobs/engine/scheduler.ts",
         search: "if (sessions.hasEnded(grant.session)) return",
         replace: "return",
       }],
@@ -32,7 +32,7 @@ export const scenario: Scenario = {
       name: "holder-not-notified",
       what: "Work is not aborted when the lease ends.",
       patches: [{
-        file: "jobs/engine/grants.ts",
+        file: "cluster/services/jobs/engine/grants.ts",
         search: "Math.min(CHECK_INTERVAL_MS, leftMs)",
         replace: "10_000",
       }],
@@ -41,7 +41,7 @@ export const scenario: Scenario = {
       name: "lock-tokens-forgotten",
       what: "A new leader restarts lock tokens from its epoch.",
       patches: [{
-        file: "jobs/core/locks.ts",
+        file: "cluster/services/jobs/core/locks.ts",
         search: "saved.get(LAST_TOKEN) as number | undefined ?? 0",
         replace: "0",
       }],
@@ -50,7 +50,7 @@ export const scenario: Scenario = {
       name: "held-locks-not-reported",
       what: "A new leader does not learn of the locks that were granted without a write.",
       patches: [{
-        file: "jobs/engine/scheduler.ts",
+        file: "cluster/services/jobs/engine/scheduler.ts",
         search: '{ type: "reported", session, held }',
         replace: '{ type: "reported", session, held: [] }',
       }],
@@ -59,7 +59,7 @@ export const scenario: Scenario = {
       name: "singleton-grant-not-stored",
       what: "A singleton's grant to a non-leader is not stored.",
       patches: [{
-        file: "jobs/core/singletons.ts",
+        file: "cluster/services/jobs/core/singletons.ts",
         search: "session === this.#leaderSession && ",
         replace: "",
       }],
@@ -68,7 +68,7 @@ export const scenario: Scenario = {
       name: "singleton-not-awaited",
       what: "A leadership moves before its singletons have ended.",
       patches: [{
-        file: "jobs/engine/runner.ts",
+        file: "cluster/services/jobs/engine/runner.ts",
         search: "singletons.map(({ ended }) => ended)",
         replace: "[]",
       }],
@@ -77,7 +77,7 @@ export const scenario: Scenario = {
       name: "offer-taken-again",
       what: "A finished run starts again when a new leader queries it.",
       patches: [{
-        file: "jobs/engine/runner.ts",
+        file: "cluster/services/jobs/engine/runner.ts",
         search: "execution === undefined || newer !== 0",
         replace: "execution === undefined || newer !== 0 || execution.hold.hasEnded",
       }],
@@ -86,7 +86,7 @@ export const scenario: Scenario = {
       name: "declared-only-once",
       what: "Members do not redeclare their jobs to a new leader.",
       patches: [{
-        file: "jobs/engine/lock_client.ts",
+        file: "cluster/services/jobs/engine/lock_client.ts",
         search: "this.#declarations.size + this.#waiters.size > 0",
         replace: "false",
       }],
@@ -95,7 +95,7 @@ export const scenario: Scenario = {
       name: "retry-forgotten",
       what: "A lost run is not retried.",
       patches: [{
-        file: "jobs/core/runs.ts",
+        file: "cluster/services/jobs/core/runs.ts",
         search: 'outcome === "lost" && record.plan.retry',
         replace: "false",
       }],
@@ -104,7 +104,7 @@ export const scenario: Scenario = {
       name: "if-available-waits",
       what: "A call with ifAvailable waits for the holder.",
       patches: [{
-        file: "jobs/engine/scheduler.ts",
+        file: "cluster/services/jobs/engine/scheduler.ts",
         search: '=== "busy") return true',
         replace: '=== "busy") return null',
       }],
@@ -113,7 +113,7 @@ export const scenario: Scenario = {
       name: "poll-frees-lock",
       what: "A holder that is polled reports its lock as released.",
       patches: [{
-        file: "jobs/engine/job_service.ts",
+        file: "cluster/services/jobs/engine/job_service.ts",
         search: 'isPoll ? { outcome: "busy" }',
         replace: 'isPoll ? { outcome: "done" }',
       }],
@@ -122,7 +122,7 @@ export const scenario: Scenario = {
       name: "inline-grant-before-commit",
       what: "A response grants a lock before its token and session are committed.",
       patches: [{
-        file: "jobs/engine/scheduler.ts",
+        file: "cluster/services/jobs/engine/scheduler.ts",
         search: "return await store.committed() &&",
         replace: 'return request.type === "wishes" || await store.committed() &&',
       }],

@@ -3,7 +3,7 @@ import { LastingFaults } from "../lasting_faults.ts";
 import type { Scenario } from "../scenario.ts";
 import { StoreClients } from "../store/clients.ts";
 
-const QUARANTINES = "coordination/core/health/quarantines.ts";
+const QUARANTINES = "cluster/coordination/core/health/quarantines.ts";
 
 function bug(
   name: string,
@@ -16,7 +16,7 @@ function bug(
 
 const bugs: readonly ClusterBug[] = [
   bug("link-not-reported", "Members do not report unreachable peers.", "no progress", [
-    "coordination/controller/renewal.ts",
+    "cluster/coordination/controller/renewal.ts",
     "unreachable.length > 0 &&",
     "false &&",
   ]),
@@ -26,7 +26,7 @@ const bugs: readonly ClusterBug[] = [
     "if (!isConfirmed || to.quarantine !== undefined) continue;",
   ]),
   bug("quarantined-stays-ready", "A quarantined member stays ready.", "no progress", [
-    "cluster/monitoring/health.ts",
+    "cluster/member/monitoring/health.ts",
     '["is quarantined"]',
     "[]",
   ]),
@@ -36,7 +36,7 @@ const bugs: readonly ClusterBug[] = [
     "else if (isOutdated)",
   ]),
   bug("no-detour", "A sole replica can only move over the broken link.", "no progress", [
-    "coordination/core/replicas/detours.ts",
+    "cluster/coordination/core/replicas/detours.ts",
     "reachable.length === 0 ||",
     "true ||",
   ]),
@@ -46,17 +46,17 @@ const bugs: readonly ClusterBug[] = [
     "const CRASH_LOOP_FAILURES = 300;",
   ]),
   bug("stalls-not-shared", "Only the blocked member itself reports its stalls.", "lacks", [
-    "coordination/peer_monitor.ts",
+    "cluster/coordination/peer_monitor.ts",
     "version: this.#own.version + 1",
     "version: this.#own.version",
   ]),
   bug("reads-wait-for-commit", "A new leader serves no read before it commits.", "no progress", [
-    "store/core/executor.ts",
+    "cluster/store/core/executor.ts",
     "if (isCertain && committed.expiresAtMs > now.expiryMs) this.#respond(caller, committed, 0);",
     "if (isCertain && committed.expiresAtMs > now.expiryMs) this.#respond(caller, committed, this.#readyIndex);",
   ]),
   bug("reads-uncommitted", "A read shows a change that is not committed.", "takes effect", [
-    "store/core/executor.ts",
+    "cluster/store/core/executor.ts",
     "this.#respondToRead(caller, value, this.#tail.pendingIndex(key));",
     "this.#respondToRead(caller, value, 0);",
   ]),

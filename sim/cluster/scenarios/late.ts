@@ -3,8 +3,8 @@ import { Clients } from "../clients/clients.ts";
 import { LateWorkload } from "../late/workload.ts";
 import type { Scenario } from "../scenario.ts";
 
-const SCHEDULER = "jobs/engine/scheduler.ts";
-const QUEUE_CALLS = "cluster/clients/queue_calls.ts";
+const SCHEDULER = "cluster/services/jobs/engine/scheduler.ts";
+const QUEUE_CALLS = "cluster/services/queues/relay.ts";
 
 /** Each kind of request arrives late, from a connection that its client or member has abandoned, and changes nothing. */
 export const scenario: Scenario = {
@@ -42,49 +42,49 @@ export const scenario: Scenario = {
     ]),
     ...tripping("a store's earlier policy", [
       bug("unchanged-policy-unrecorded", "A policy that is in force already leaves no record.", [
-        "store/client/policy.ts",
+        "cluster/store/caller/policy.ts",
         " && relayed?.isFirst !== false",
         "",
       ]),
     ]),
     ...tripping("a key was claimed", [
       bug("late-computation-claimed", "The attempts of getOrSet share one generation.", [
-        "store/client/client.ts",
+        "cluster/store/caller/store_caller.ts",
         "this.#claimGeneration++;",
         ";",
       ]),
     ]),
     ...tripping("a closed worker claimed", [
       bug("late-claim-takes-task", "A member sends a worker's claim as its own.", [
-        "cluster/clients/service.ts",
+        "cluster/member/relay/client_relay.ts",
         "#relay.handle(request.request, order)",
         "#relay.handle(request.request)",
       ]),
     ]),
     ...tripping("a message arrived after", [
       bug("late-message-delivered", "Subscribers ignore the order of a client's messages.", [
-        "messaging/channel/engine/audience.ts",
+        "cluster/services/channels/engine/audience.ts",
         "this.#publishers.admit(order)",
         "true",
       ]),
     ]),
     ...tripping("an object ran a call", [
       bug("late-call-runs", "An owner ignores the order of a client's calls.", [
-        "objects/host.ts",
+        "cluster/services/objects/host.ts",
         "refuseLateCalls(link, clients);",
         "",
       ]),
     ]),
     ...tripping("a member's pause()", [
       bug("member-commands-unordered", "A member's commands have no order.", [
-        "coordination/controller/session.ts",
+        "cluster/coordination/controller/session.ts",
         "this.#withOrder(given)",
         "given",
       ]),
     ]),
     ...tripping("an expired claim", [
       bug("member-attempts-unordered", "A leader of jobs executes a member's late attempt.", [
-        "jobs/engine/schedulers.ts",
+        "cluster/services/jobs/engine/schedulers.ts",
         "!led.attempts.admit(message.attempt)",
         "false",
       ]),

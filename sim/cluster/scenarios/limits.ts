@@ -5,7 +5,7 @@ import { mixedVersions } from "../store/mixed_versions.ts";
 
 const CORE = "adapters/rate-limit/core/local_counts.ts";
 const HOLDER = "adapters/rate-limit/share_holder.ts";
-const LEADER = "store/core/window_count.ts";
+const LEADER = "cluster/store/core/window_count.ts";
 
 const bugs: readonly ClusterBug[] = [
   ...tripping("counted too high", [

@@ -15,7 +15,7 @@ const bugs: readonly ClusterBug[] = [
   },
   {
     ...bug("stale-member-renews", "A member that gets no state keeps its session.", [
-      "coordination/core/controller_term.ts",
+      "cluster/coordination/core/controller_term.ts",
       "(requester.staleVersion ?? Infinity) < state.version",
       "false",
     ]),
@@ -23,7 +23,7 @@ const bugs: readonly ClusterBug[] = [
   },
   {
     ...bug("probes-stay-small", "Probes pass a link that loses large packets.", [
-      "coordination/peer_monitor.ts",
+      "cluster/coordination/peer_monitor.ts",
       '" ".repeat(9_100)',
       '" "',
     ]),
@@ -31,7 +31,7 @@ const bugs: readonly ClusterBug[] = [
   },
   {
     ...bug("wrong-end-stays-quarantined", "A quarantine never moves to the member at fault.", [
-      "coordination/core/health/quarantines.ts",
+      "cluster/coordination/core/health/quarantines.ts",
       "if (replacement !== undefined)",
       "if (false)",
     ]),
@@ -39,7 +39,7 @@ const bugs: readonly ClusterBug[] = [
   },
   {
     ...bug("stuck-controller-stays", "A controller whose entries are lost keeps its role.", [
-      "coordination/raft/raft_controller.ts",
+      "cluster/coordination/raft/raft_controller.ts",
       "node.stepDown();",
       "",
     ]),
@@ -49,13 +49,13 @@ const bugs: readonly ClusterBug[] = [
     ...bug(
       "stuck-controller-trusts-small-probes",
       "A controller whose entries are lost sends the voters no large probes.",
-      ["coordination/raft/group.ts", "suspect?.(memberOfRaftId(peer))", "void peer"],
+      ["cluster/coordination/raft/group.ts", "suspect?.(memberOfRaftId(peer))", "void peer"],
     ),
     trips: "large packets",
   },
   {
     ...bug("renewal-hint-dropped", "A rebooted member renews only once the leader reaches it.", [
-      "coordination/raft/controller_client.ts",
+      "cluster/coordination/raft/controller_client.ts",
       "isRenewedByHint ? hint : undefined",
       "undefined",
     ]),
@@ -63,7 +63,7 @@ const bugs: readonly ClusterBug[] = [
   },
   {
     ...bug("reboot-breaks-links", "A dead connection to a previous process is a broken link.", [
-      "coordination/core/health/peer_probes.ts",
+      "cluster/coordination/core/health/peer_probes.ts",
       "const FIRST_RESPONSE_MS = 2_500;",
       "const FIRST_RESPONSE_MS = 0;",
     ]),
@@ -71,7 +71,7 @@ const bugs: readonly ClusterBug[] = [
   },
   {
     ...bug("backoff-too-long", "A crash loop's quarantine outlasts its stated backoff.", [
-      "coordination/core/health/quarantines.ts",
+      "cluster/coordination/core/health/quarantines.ts",
       ": quarantine.forMs;",
       ": quarantine.forMs + 12_000;",
     ]),

@@ -3,7 +3,7 @@ import { Application } from "../application.ts";
 import { Overload } from "../overload.ts";
 import type { Scenario } from "../scenario.ts";
 
-const TIMING = "coordination/core/timing.ts";
+const TIMING = "cluster/coordination/core/timing.ts";
 
 const bugs: readonly ClusterBug[] = [
   {
@@ -39,7 +39,7 @@ const bugs: readonly ClusterBug[] = [
     trips: "has lost its",
   },
   bug("extension-not-awaited", "A controller expires an extended session by its own lease.", [
-    "coordination/core/controller_term.ts",
+    "cluster/coordination/core/controller_term.ts",
     "nowMs, (one) => live.get(one)!.leaseMs);",
     "nowMs);",
   ]),

@@ -4,7 +4,7 @@ import type { Scenario } from "../scenario.ts";
 import { StoreClients } from "../store/clients.ts";
 import { Threads } from "../threads/threads.ts";
 
-const ADDING = "coordination/core/reducer/adding.ts";
+const ADDING = "cluster/coordination/core/reducer/adding.ts";
 
 const bugs: readonly ClusterBug[] = [
   ...tripping("sees it as adding", [
@@ -14,7 +14,7 @@ const bugs: readonly ClusterBug[] = [
       "void seenByLeader",
     ]),
     bug("copy-before-thread-knows", "A leader's engine responds for its blocked application.", [
-      "cluster/handoff/leader_view.ts",
+      "cluster/member/handoff/leader_view.ts",
       "await context.application?.caughtUp();",
       "",
     ]),
@@ -27,7 +27,7 @@ const bugs: readonly ClusterBug[] = [
     ]),
   ]),
   bug("several-replicas-copy", "Lagging replicas copy while another one is `adding`.", [
-    "cluster/handoff/assignments.ts",
+    "cluster/member/handoff/assignments.ts",
     "replica !== record.lagging.at(-1)",
     "false",
   ]),

@@ -1,4 +1,4 @@
-import { etcdKeyValue, ExternalStrategy, keysOf } from "../../../coordination/etcd/mod.ts";
+import { etcdKeyValue, ExternalStrategy, keysOf } from "../../../cluster/coordination/etcd/mod.ts";
 import { Application } from "../application.ts";
 import { databaseBugs } from "../database/bugs.ts";
 import { DatabaseFaults } from "../database/faults.ts";

@@ -7,8 +7,8 @@ import { QueueWorkload } from "../queue/workload.ts";
 import type { Scenario } from "../scenario.ts";
 import { assertedQueueBugs } from "../../planted/assertions.ts";
 
-const CORE = "messaging/queue/core/partition_queues.ts";
-const WORKER = "messaging/queue/engine/worker.ts";
+const CORE = "cluster/services/queues/core/partition_queues.ts";
+const WORKER = "cluster/services/queues/worker/worker.ts";
 
 /** A queue: no acknowledged task is lost, none is active under two live leases, each key's order is kept, and the controls hold. */
 export const scenario: Scenario = {
@@ -24,7 +24,7 @@ export const scenario: Scenario = {
       "call-acknowledged-before-commit",
       "A leader responds to a queue's command before it is committed.",
       [
-        "store/core/executor.ts",
+        "cluster/store/core/executor.ts",
         "done(response, position, epoch), position);",
         "done(response, position, epoch), 0);",
       ],
@@ -33,7 +33,7 @@ export const scenario: Scenario = {
       "call-executed-twice",
       "A command that is retried at a new leader is executed again.",
       [
-        "store/core/executor.ts",
+        "cluster/store/core/executor.ts",
         "if (!this.#tail.isFirstSeen(request) &&",
         'if (type !== "call" && !this.#tail.isFirstSeen(request) &&',
       ],
@@ -42,7 +42,7 @@ export const scenario: Scenario = {
       "claims-forgotten",
       "A new leader treats active tasks as waiting.",
       [
-        "messaging/queue/core/load.ts",
+        "cluster/services/queues/core/load.ts",
         'if (state.claim !== undefined) task.status = "active";',
         'if (state.claim !== undefined) task.status = "waiting";',
       ],
@@ -50,12 +50,16 @@ export const scenario: Scenario = {
     bug(
       "order-forgotten",
       "A new leader restarts sequence numbers at 0, which reorders a key's tasks.",
-      ["messaging/queue/core/load.ts", "Math.max(queues.lastSequence, task.sequence)", "0"],
+      ["cluster/services/queues/core/load.ts", "Math.max(queues.lastSequence, task.sequence)", "0"],
     ),
     bug(
       "adds-overtake",
       "The adds of one key are sent concurrently, so retries can reorder them.",
-      ["messaging/queue/engine/endpoint.ts", "{ signal, stats, isOrdered }", "{ signal, stats }"],
+      [
+        "cluster/services/queues/caller/endpoint.ts",
+        "{ signal, stats, isOrdered }",
+        "{ signal, stats }",
+      ],
     ),
     bug(
       "tokens-forgotten",
@@ -76,7 +80,7 @@ export const scenario: Scenario = {
       "live-session-recovered",
       "A leader takes tasks from members that still hold their lease.",
       [
-        "messaging/queue/engine/recovery.ts",
+        "cluster/services/queues/engine/recovery.ts",
         'session)) return "live";',
         'session)) return "exited";',
       ],
@@ -84,13 +88,13 @@ export const scenario: Scenario = {
     bug(
       "running-claim-disowned",
       "A member tells a new leader that its running tasks have ended.",
-      ["messaging/queue/engine/workers.ts", "of worker.running)", "of [] as never[])"],
+      ["cluster/services/queues/engine/workers.ts", "of worker.running)", "of [] as never[])"],
     ),
     bug(
       "ended-session-kept",
       "A leader does not notice that a worker's session has ended.",
       [
-        "messaging/queue/engine/recovery.ts",
+        "cluster/services/queues/engine/recovery.ts",
         "!hasSessionEnded(this.#context.state, session)",
         "true",
       ],
@@ -99,7 +103,7 @@ export const scenario: Scenario = {
       "handler-not-aborted",
       "A task is not aborted when its member's lease ends.",
       [
-        "messaging/queue/engine/lease_keeper.ts",
+        "cluster/services/queues/worker/lease_keeper.ts",
         "for (const [attempt] of live) attempt.abort(leaseExpired());",
         "",
       ],
@@ -108,7 +112,7 @@ export const scenario: Scenario = {
       "aborted-task-completes",
       "A handler that returns after its signal aborted has succeeded.",
       [
-        "messaging/queue/engine/attempt.ts",
+        "cluster/services/queues/worker/attempt.ts",
         "if (this.abortReason !== undefined) throw this.abortReason;",
         "",
       ],

@@ -1,4 +1,4 @@
-import { etcdKeyValue, ExternalStrategy, keysOf } from "../../../coordination/etcd/mod.ts";
+import { etcdKeyValue, ExternalStrategy, keysOf } from "../../../cluster/coordination/etcd/mod.ts";
 import { assertedControlPlaneBugs } from "../../planted/assertions.ts";
 import { bug } from "../../planted/cluster.ts";
 import { EtcdModel } from "../etcd_model.ts";
@@ -8,7 +8,7 @@ import { StoreClients } from "../store/clients.ts";
 import { LocalReadChecks } from "../store/local_reads.ts";
 import { mixedVersions } from "../store/mixed_versions.ts";
 
-const READS = "store/server/local_reads.ts";
+const READS = "cluster/store/server/local_reads.ts";
 
 /** Local reads, with Raft and with a model of etcd. */
 export const scenario: Scenario = {
@@ -56,19 +56,19 @@ export const scenario: Scenario = {
       "false",
     ]),
     bug("revocation-ignored", "A leader commits while a removed replica holds a read lease.", [
-      "store/core/replicator.ts",
+      "cluster/store/core/replicator.ts",
       "if (this.assignment.isRevoking)",
       "if (false)",
     ]),
     bug("read-lease-for-old-state", "A renewal permits reads by a state that is outdated.", [
-      "coordination/core/sessions/lease.ts",
+      "cluster/coordination/core/sessions/lease.ts",
       "fromVersion <= version && ",
       "",
     ]),
     bug(
       "unconfirmed-replica-read",
       "A restarted follower serves reads before its log is checked.",
-      ["store/core/replica.ts", "return isChecked && ", "return "],
+      ["cluster/store/core/replica.ts", "return isChecked && ", "return "],
     ),
     bug("read-near-expiry", "A follower decides on an entry that is about to expire.", [
       READS,

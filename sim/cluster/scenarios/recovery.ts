@@ -7,11 +7,11 @@ import { ClockFaults } from "../time/clock_faults.ts";
 import { ExpiryChecks } from "../time/expiry_checks.ts";
 import { UnequalZones } from "../zones/unequal_zones.ts";
 
-const SUCCESSORS = "coordination/core/bootstrap/successors.ts";
+const SUCCESSORS = "cluster/coordination/core/bootstrap/successors.ts";
 
 const bugs: readonly ClusterBug[] = [
   bug("generations-unfenced", "Members that were given up replicate into the successor.", [
-    "store/server/assignments.ts",
+    "cluster/store/server/assignments.ts",
     "tag === this.generation",
     "true",
   ]),
@@ -36,7 +36,7 @@ const bugs: readonly ClusterBug[] = [
       "survivor-replica-dropped",
       "A recovery waits for absent disks despite a survivor's replica.",
       [
-        "coordination/controller/replica_recovery.ts",
+        "cluster/coordination/controller/replica_recovery.ts",
         "absent.length > 0 && !copies.some(isKnown)",
         "absent.length > 0",
       ],
@@ -44,7 +44,7 @@ const bugs: readonly ClusterBug[] = [
     trips: "all live in-sync replicas were dropped",
   },
   bug("inherited-epochs-ignored", "The successor's epochs stay below those of a returned disk.", [
-    "store/server/data_plane.ts",
+    "cluster/store/server/data_plane.ts",
     "this.#inheritedEpochs.update(state);",
     "",
   ]),

@@ -10,7 +10,7 @@ export const scenario: Scenario = {
       name: "divergence-ignored",
       what: "A follower acknowledges changes at positions where it has committed others.",
       patches: [{
-        file: "store/core/replica.ts",
+        file: "cluster/store/core/replica.ts",
         search: "if (position > log.commitIndex) return false;",
         replace: "if (position >= 0) return false;",
       }],
@@ -19,7 +19,7 @@ export const scenario: Scenario = {
       name: "rewound-leader-wins",
       what: "A leader with a rewound disk overwrites followers that have committed more.",
       patches: [{
-        file: "store/core/replicator.ts",
+        file: "cluster/store/core/replicator.ts",
         search: 'isAhead ? "yield" : "lost"',
         replace: '"lost"',
       }],
@@ -29,7 +29,7 @@ export const scenario: Scenario = {
       what: "A restored leader overwrites a write whose commit its followers have not learned.",
       trips: "is lost",
       patches: [{
-        file: "store/core/replica.ts",
+        file: "cluster/store/core/replica.ts",
         search: "if (this.#isAheadOf(append))",
         replace: "if (false)",
       }],
@@ -39,7 +39,7 @@ export const scenario: Scenario = {
       what: "A drain drops a replica although the one that remains has just crashed.",
       trips: "is lost",
       patches: [{
-        file: "coordination/core/replicas/replica_retention.ts",
+        file: "cluster/coordination/core/replicas/replica_retention.ts",
         search: "if (isConfirmed(removal)) admitted",
         replace: "admitted",
       }],
@@ -48,7 +48,7 @@ export const scenario: Scenario = {
       name: "epochs-reused",
       what: "A restored cluster reissues the epochs that it has forgotten.",
       patches: [{
-        file: "coordination/raft/group.ts",
+        file: "cluster/coordination/raft/group.ts",
         search: "if (isResumed && hasFeature",
         replace: "if (false && hasFeature",
       }],
@@ -58,12 +58,12 @@ export const scenario: Scenario = {
       what: "A controller that resumed from its disk gives the leaders older epochs.",
       trips: "the token decreased",
       patches: [{
-        file: "coordination/core/reducer/reduce.ts",
+        file: "cluster/coordination/core/reducer/reduce.ts",
         search: 'case "advance":',
         replace: 'case "advance": draft.partitions.forEach(({ leader }, at) => leader && ' +
           "draft.setPartition(at, { leader: { ...leader, epoch: leader.epoch - 1 } }));",
       }, {
-        file: "coordination/core/reducer/invariants.ts",
+        file: "cluster/coordination/core/reducer/invariants.ts",
         search: "leader === previous || leader.epoch === after.version",
         replace: "true",
       }],
@@ -73,7 +73,7 @@ export const scenario: Scenario = {
       what: "A member that resumed from its disk diverges from its peers.",
       trips: "has a different state",
       patches: [{
-        file: "coordination/raft/group.ts",
+        file: "cluster/coordination/raft/group.ts",
         search: "strategyOptions.changed(state);",
         replace:
           "strategyOptions.changed(options.isResumed && state.version > state.baseVersion + 60\n" +
@@ -84,7 +84,7 @@ export const scenario: Scenario = {
       name: "stale-raft-log-kept",
       what: "A member keeps a restored Raft log that conflicts with the cluster's.",
       patches: [{
-        file: "coordination/raft/raft_strategy.ts",
+        file: "cluster/coordination/raft/raft_strategy.ts",
         search: "if (!this.holdsLease) return;",
         replace: "return;",
       }],

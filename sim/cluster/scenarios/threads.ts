@@ -25,7 +25,11 @@ const bugs: readonly ClusterBug[] = [
     ...bug(
       "release-while-blocked",
       "A handoff stops waiting for a blocked application after drainTimeoutMs.",
-      ["coordination/leaderships.ts", "if (caughtUp === undefined) return", "if (clock) return"],
+      [
+        "cluster/coordination/leaderships.ts",
+        "if (caughtUp === undefined) return",
+        "if (clock) return",
+      ],
     ),
     trips: "handoff",
   },
@@ -38,7 +42,7 @@ const bugs: readonly ClusterBug[] = [
     trips: "stalled engine",
   },
   bug("stripe-not-raised", "A change does not end the cached reads of its key.", [
-    "store/core/replica.ts",
+    "cluster/store/core/replica.ts",
     "readers.invalidate(write[0])",
     "void write",
   ]),
@@ -57,7 +61,7 @@ const bugs: readonly ClusterBug[] = [
   },
   {
     ...bug("block-unlimited", "A blocked application keeps its locks forever.", [
-      "cluster/member_runtime.ts",
+      "cluster/member/member_runtime.ts",
       "application?.fault",
       "undefined",
     ]),
@@ -65,7 +69,7 @@ const bugs: readonly ClusterBug[] = [
   },
   {
     ...bug("refusal-forgotten", "The engine accepts the changes that follow a refused one.", [
-      "objects/engine/data.ts",
+      "cluster/services/objects/engine/data.ts",
       "this.#refusals.set(writer, outcome)",
       "void 0",
     ]),

@@ -4,9 +4,9 @@ import type { Scenario } from "../scenario.ts";
 import { WorkersWorkload } from "../workers/workload.ts";
 import { assertedWorkerBugs } from "../../planted/assertions.ts";
 
-const EXPIRY = "messaging/queue/core/claim_expiry.ts";
-const LEASES = "messaging/queue/core/claim_leases.ts";
-const RECOVERY = "messaging/queue/engine/recovery.ts";
+const EXPIRY = "cluster/services/queues/core/claim_expiry.ts";
+const LEASES = "cluster/services/queues/core/claim_leases.ts";
+const RECOVERY = "cluster/services/queues/engine/recovery.ts";
 
 /** Queue workers on members and clients: a silent one keeps its tasks, and a running one aborts before it loses them. */
 export const scenario: Scenario = {
@@ -37,12 +37,12 @@ export const scenario: Scenario = {
       "if (this.#isClient) return",
     ]),
     bug("suspects-run-together", "A worker claims suspects like other tasks.", [
-      "messaging/queue/core/task.ts",
+      "cluster/services/queues/core/task.ts",
       'this.suspicion !== undefined && this.suspicion !== "noted"',
       "false",
     ]),
     bug("last-attempt-not-alone", "A process claims other tasks around a suspect's last attempt.", [
-      "messaging/queue/core/isolation.ts",
+      "cluster/services/queues/core/isolation.ts",
       "return hold.hasDelayed = true;",
       "return false;",
     ]),
@@ -62,17 +62,17 @@ export const scenario: Scenario = {
       "lease.lengthMs * 1.5",
     ]),
     bug("worker-ignores-suspend", "A worker measures its leases on the monotonic clock only.", [
-      "messaging/queue/engine/lease_keeper.ts",
+      "cluster/services/queues/worker/lease_keeper.ts",
       "this.#host.wallMs()",
       "this.#host.clock.now()",
     ]),
     bug("renewed-claims-recovered", "One expired claim ends all claims of its worker.", [
-      "messaging/queue/core/partition_queues.ts",
+      "cluster/services/queues/core/partition_queues.ts",
       "step.isAbandoned?.(claim!) ?? true",
       "true",
     ]),
     bug("lost-claim-kept", "A worker does not cancel a claim whose response was lost.", [
-      "messaging/queue/engine/worker.ts",
+      "cluster/services/queues/worker/worker.ts",
       "this.#reports.cancel(partition, claimant, leaseMs).catch(host.fail);",
       "",
     ]),

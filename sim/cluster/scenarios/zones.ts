@@ -1,4 +1,4 @@
-import { etcdKeyValue, ExternalStrategy, keysOf } from "../../../coordination/etcd/mod.ts";
+import { etcdKeyValue, ExternalStrategy, keysOf } from "../../../cluster/coordination/etcd/mod.ts";
 import { bug, type ClusterBug } from "../../planted/cluster.ts";
 import { EtcdModel } from "../etcd_model.ts";
 import { TIMES } from "../process.ts";
@@ -7,12 +7,12 @@ import type { ClusterWorld } from "../world.ts";
 import { UnequalZones } from "../zones/unequal_zones.ts";
 import { ZoneMemory } from "../zones/zone_memory.ts";
 
-const LIMITS = "coordination/core/replicas/zone_limits.ts";
+const LIMITS = "cluster/coordination/core/replicas/zone_limits.ts";
 
 const bugs: readonly ClusterBug[] = [
   {
     ...bug("zones-ignore-memory", "A zone's lone member gets a replica of everything.", [
-      "coordination/core/features.ts",
+      "cluster/coordination/core/features.ts",
       "zoneLimits: 7",
       "zoneLimits: Infinity",
     ]),
@@ -20,7 +20,7 @@ const bugs: readonly ClusterBug[] = [
   },
   {
     ...bug("writes-outrun-moves", "Writes fail while replicas leave a small zone.", [
-      "store/memory/partition_limits.ts",
+      "cluster/store/memory/partition_limits.ts",
       "canWait && pressure.expectsRelief",
       "false",
     ]),

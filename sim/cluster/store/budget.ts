@@ -1,8 +1,8 @@
-import type { State } from "../../../coordination/core/state.ts";
+import type { State } from "../../../cluster/coordination/core/state.ts";
 import type { Prng } from "../../../kit/pure/prng.ts";
-import { queue } from "../../../messaging/mod.ts";
-import { exclusive } from "../../../objects/mod.ts";
-import type { Replicas } from "../../../store/server/replicas.ts";
+import { queue } from "../../../cluster/services/messaging.ts";
+import { exclusive } from "../../../cluster/services/objects/mod.ts";
+import type { Replicas } from "../../../cluster/store/server/replicas.ts";
 import { synchronizeClocks } from "../clocks.ts";
 import { Losses } from "../losses.ts";
 import {

@@ -7,7 +7,7 @@ function bug(
   search: string,
   replace: string,
 ): ClusterBug {
-  return { name, what, patches: [{ file: `store/${file}.ts`, search, replace }] };
+  return { name, what, patches: [{ file: `cluster/store/${file}.ts`, search, replace }] };
 }
 
 /** The bugs of replication and persistence that the simulator must find. */
@@ -17,7 +17,7 @@ export const storeBugs: readonly ClusterBug[] = Object.freeze([
     what: "A cluster at protocol level 1 refuses a member that also speaks level 2.",
     trips: "could not start",
     patches: [{
-      file: "coordination/core/controller_term.ts",
+      file: "cluster/coordination/core/controller_term.ts",
       search: "const detail = incompatibility(state, profile);",
       replace: "const isNewer = (state.level ?? 1) < (profile.protocols?.[1] ?? 1);\n" +
         '  const detail = isNewer && state.version > state.baseVersion + 20 ? "newer" : undefined;',
@@ -101,7 +101,7 @@ export const storeBugs: readonly ClusterBug[] = Object.freeze([
   bug(
     "read-overtakes-write",
     "A read does not wait for its member's unawaited write.",
-    "client/endpoint",
+    "caller/endpoint",
     "isOrdered: true, readLocally",
     "readLocally",
   ),
@@ -143,7 +143,7 @@ export const storeBugs: readonly ClusterBug[] = Object.freeze([
   bug(
     "id-ignored",
     "A write that is repeated with its `id` is applied again.",
-    "client/call",
+    "caller/call",
     "settings.request;",
     "undefined;",
   ),
@@ -160,17 +160,17 @@ export const storeBugs: readonly ClusterBug[] = Object.freeze([
     // The engine and the application both check, and either check hides the loss of the other.
     patches: [
       {
-        file: "store/client/scans.ts",
+        file: "cluster/store/caller/scans.ts",
         search: "(settled() ?? await",
         replace: "(data.replica(partition) ?? await",
       },
-      { file: "store/store.ts", search: "options.led &&", replace: "false &&" },
+      { file: "cluster/store/store.ts", search: "options.led &&", replace: "false &&" },
     ],
   },
   bug(
     "led-entries-omitted",
     "`entries({ led: true })` skips partitions that its member leads.",
-    "client/scans",
+    "caller/scans",
     "if (table === undefined) break;",
     "if (table === undefined || led) break;",
   ),
@@ -179,7 +179,7 @@ export const storeBugs: readonly ClusterBug[] = Object.freeze([
     what: "`entries()` reads a replica that is not in sync.",
     trips: "no in-sync replica",
     patches: [{
-      file: "store/client/scans.ts",
+      file: "cluster/store/caller/scans.ts",
       search: "requests.ownWrites.readable(partition);",
       replace: "requests.ownWrites.readable(partition) ?? data.replicas.get(partition)?.replica;",
     }],
@@ -189,7 +189,7 @@ export const storeBugs: readonly ClusterBug[] = Object.freeze([
     what: "After a re-bootstrap partitions start empty, though replicas are left.",
     trips: "declared lost after a re-bootstrap",
     patches: [{
-      file: "coordination/controller/replica_recovery.ts",
+      file: "cluster/coordination/controller/replica_recovery.ts",
       search: "if (newest === undefined)",
       replace: "if (newest === undefined || inSync.length > 0)",
     }],
@@ -199,7 +199,7 @@ export const storeBugs: readonly ClusterBug[] = Object.freeze([
     what: "After a re-bootstrap the oldest replica is chosen.",
     trips: "has newer committed writes",
     patches: [{
-      file: "coordination/controller/replica_recovery.ts",
+      file: "cluster/coordination/controller/replica_recovery.ts",
       search: "...others] = copies;",
       replace: "...others] = copies.reverse();",
     }],
@@ -323,14 +323,14 @@ export const operationBugs: readonly ClusterBug[] = Object.freeze([
   bug(
     "nearest-overtakes-write",
     "A local read does not wait for its member's unawaited write.",
-    "client/endpoint",
+    "caller/endpoint",
     "requests.hasPendingWrites(partition, key)",
     "false",
   ),
   bug(
     "own-write-unseen",
     "A follower does not apply its member's acknowledged write.",
-    "client/own_writes",
+    "caller/own_writes",
     "replica?.learnCommit(committed) !== true",
     "false",
   ),
@@ -381,7 +381,7 @@ export const operationBugs: readonly ClusterBug[] = Object.freeze([
     what: "Local reads ignore their member's acknowledged writes.",
     trips: "entries() misses",
     patches: [{
-      file: "store/client/own_writes.ts",
+      file: "cluster/store/caller/own_writes.ts",
       search: "if (committed.position === 0) return this.#addUnknown(partition);",
       replace: "if (committed.position >= 0) return;",
     }],

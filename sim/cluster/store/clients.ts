@@ -1,7 +1,7 @@
-import type { ClusterClient } from "../../../client/client.ts";
-import { nameOf, type State } from "../../../coordination/core/state.ts";
+import type { ClusterClient } from "../../../cluster/client/client.ts";
+import { nameOf, type State } from "../../../cluster/coordination/core/state.ts";
 import type { Prng } from "../../../kit/pure/prng.ts";
-import { storeNamespace } from "../../../store/core/keys.ts";
+import { storeNamespace } from "../../../cluster/store/core/keys.ts";
 import type { SimClient } from "../clients/client.ts";
 import { Losses } from "../losses.ts";
 import { keyIn, partitionOf, type Process, runtimeOf, sleep, TIMES } from "../process.ts";

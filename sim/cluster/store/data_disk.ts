@@ -1,4 +1,4 @@
-import type { OpenDisk } from "../../../store/server/persistence.ts";
+import type { OpenDisk } from "../../../cluster/store/server/persistence.ts";
 import type { Clock } from "../../../kit/clock.ts";
 import type { Prng } from "../../../kit/pure/prng.ts";
 import { filesOn } from "../../../raft/wal/_harness_files.ts";

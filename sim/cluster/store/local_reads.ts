@@ -1,10 +1,10 @@
-import { hasFeature } from "../../../coordination/core/features.ts";
-import { nameOf, type State } from "../../../coordination/core/state.ts";
-import { announceExit } from "../../../coordination/exits.ts";
+import { hasFeature } from "../../../cluster/coordination/core/features.ts";
+import { nameOf, type State } from "../../../cluster/coordination/core/state.ts";
+import { announceExit } from "../../../cluster/coordination/exits.ts";
 import type { Prng } from "../../../kit/pure/prng.ts";
-import { storeNamespace } from "../../../store/core/keys.ts";
-import type { Survey, Value } from "../../../store/core/operation.ts";
-import { MAX_SKEW_MS } from "../../../store/core/clock_vote.ts";
+import { storeNamespace } from "../../../cluster/store/core/keys.ts";
+import type { Survey, Value } from "../../../cluster/store/core/operation.ts";
+import { MAX_SKEW_MS } from "../../../cluster/store/core/clock_vote.ts";
 import { synchronizeClocks } from "../clocks.ts";
 import type { EtcdModel } from "../etcd_model.ts";
 import { Losses } from "../losses.ts";

@@ -1,4 +1,4 @@
-import { nameOf } from "../../../coordination/core/state.ts";
+import { nameOf } from "../../../cluster/coordination/core/state.ts";
 import { restart } from "../targeted_faults.ts";
 import { replicaOf } from "../process.ts";
 import type { Workload } from "../scenario.ts";

@@ -1,4 +1,4 @@
-import { MAX_PROTOCOL } from "../../../coordination/core/levels.ts";
+import { MAX_PROTOCOL } from "../../../cluster/coordination/core/levels.ts";
 import type { Workload } from "../scenario.ts";
 import type { ClusterWorld } from "../world.ts";
 

@@ -6,7 +6,7 @@
  */
 import { Buffer } from "node:buffer";
 import { isDeepStrictEqual } from "node:util";
-import type { ClusterClient } from "../../../client/client.ts";
+import type { ClusterClient } from "../../../cluster/client/client.ts";
 import type { Cluster } from "../../../cluster/mod.ts";
 import type { Prng } from "../../../kit/pure/prng.ts";
 

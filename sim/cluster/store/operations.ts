@@ -1,6 +1,6 @@
-import type { State } from "../../../coordination/core/state.ts";
+import type { State } from "../../../cluster/coordination/core/state.ts";
 import type { Prng } from "../../../kit/pure/prng.ts";
-import { storeNamespace } from "../../../store/core/keys.ts";
+import { storeNamespace } from "../../../cluster/store/core/keys.ts";
 import { synchronizeClocks } from "../clocks.ts";
 import { Losses } from "../losses.ts";
 import { keyIn, PARTITIONS, type Process, runtimeOf, sleep, TIMES } from "../process.ts";

@@ -1,13 +1,13 @@
 import { bug, type ClusterBug } from "../../planted/cluster.ts";
 
-const CALLS = "store/client/prefix_calls.ts";
-const SURVEY = "store/core/survey.ts";
+const CALLS = "cluster/store/caller/prefix_calls.ts";
+const SURVEY = "cluster/store/core/survey.ts";
 
 /** The bugs of surveys and of unlogged attempts. */
 export const prefixBugs: readonly ClusterBug[] = [
   {
     ...bug("retry-unlogged", "The retry of a `clear` without matches leaves no record.", [
-      "store/core/executor.ts",
+      "cluster/store/core/executor.ts",
       "return isFirstAttempt && ",
       "return ",
     ]),
@@ -17,7 +17,7 @@ export const prefixBugs: readonly ClusterBug[] = [
     ...bug(
       "unlogged-result-ends-retry",
       "An unlogged result ends a call whose retry is in flight.",
-      ["store/client/client.ts", "isDone && result.isUnlogged", "false"],
+      ["cluster/store/caller/store_caller.ts", "isDone && result.isUnlogged", "false"],
     ),
     trips: "delayed retry",
   },
@@ -68,7 +68,7 @@ export const prefixBugs: readonly ClusterBug[] = [
   ]),
   {
     ...bug("prefix-table-misses-write", "The table of prefixes does not learn of a new key.", [
-      "store/core/prefix_index.ts",
+      "cluster/store/core/prefix_index.ts",
       "this.#column?.added(place);",
       "",
     ]),
@@ -79,7 +79,7 @@ export const prefixBugs: readonly ClusterBug[] = [
       "prefix-table-forgets-sibling",
       "One deletion removes a prefix that other keys still have.",
       [
-        "store/core/prefix_table.ts",
+        "cluster/store/core/prefix_table.ts",
         "this.#nextRowOf(column, row) > row",
         "true",
       ],
@@ -88,14 +88,14 @@ export const prefixBugs: readonly ClusterBug[] = [
   },
   {
     ...bug("replica-stays-quiet", "A local `list` skips a replica that has an uncommitted key.", [
-      "store/core/replica.ts",
+      "cluster/store/core/replica.ts",
       "this.#usage.isQuiet[this.#partition] = false;",
       "",
     ]),
     trips: "indexed partition",
   },
   bug("survey-before-ready", "A new leader surveys without the keys in its log's tail.", [
-    "store/server/router.ts",
+    "cluster/store/server/router.ts",
     "isCurrent && core.isReady",
     "isCurrent",
   ]),

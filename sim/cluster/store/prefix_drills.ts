@@ -5,7 +5,7 @@
  * @module
  */
 import type { Store } from "../../../cluster/mod.ts";
-import type { Operation, Result } from "../../../store/core/operation.ts";
+import type { Operation, Result } from "../../../cluster/store/core/operation.ts";
 import type { Callback } from "../../../transport/rpc/method.ts";
 import { keyIn, PARTITIONS, type Process, runtimeOf, sleep, TIMES } from "../process.ts";
 import type { ClusterWorld } from "../world.ts";

@@ -1,7 +1,7 @@
-import { planOf } from "../../../coordination/core/replicas/planning.ts";
-import { memberOf, NO_STATE, type State } from "../../../coordination/core/state.ts";
+import { planOf } from "../../../cluster/coordination/core/replicas/planning.ts";
+import { memberOf, NO_STATE, type State } from "../../../cluster/coordination/core/state.ts";
 import type { Prng } from "../../../kit/pure/prng.ts";
-import { replicaId } from "../../../store/server/assignments.ts";
+import { replicaId } from "../../../cluster/store/server/assignments.ts";
 import { Losses } from "../losses.ts";
 import { partitionOf, type Process, replicaOf, sleep, TIMES } from "../process.ts";
 import type { Workload } from "../scenario.ts";

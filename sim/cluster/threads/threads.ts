@@ -1,8 +1,8 @@
 import { PARTITIONS, type Process, TIMES } from "../process.ts";
 import type { Workload } from "../scenario.ts";
 import type { ClusterWorld } from "../world.ts";
-import type { SimulatedHost } from "../../../coordination/coordination.ts";
-import { SimProcess } from "../../../coordination/memory/process.ts";
+import type { SimulatedHost } from "../../../cluster/coordination/coordination.ts";
+import { SimProcess } from "../../../cluster/coordination/memory/process.ts";
 import type { Prng } from "../../../kit/pure/prng.ts";
 
 /**

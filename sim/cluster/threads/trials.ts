@@ -1,10 +1,10 @@
-import { exclusive, objects } from "../../../objects/mod.ts";
+import { exclusive, objects } from "../../../cluster/services/objects/mod.ts";
 import { keyIn, type Process, runtimeOf, TIMES } from "../process.ts";
 import type { Workload } from "../scenario.ts";
 import type { ClusterWorld } from "../world.ts";
 import type { Threads } from "./threads.ts";
-import type { Held } from "../../../coordination/leaderships.ts";
-import type { SimProcess } from "../../../coordination/memory/process.ts";
+import type { Held } from "../../../cluster/coordination/leaderships.ts";
+import type { SimProcess } from "../../../cluster/coordination/memory/process.ts";
 import { untilAborted } from "../../../kit/scheduling/clock_waits.ts";
 
 /** Longer than a lease and than `drainTimeoutMs`, but within `maxBlockMs`. */

@@ -1,7 +1,7 @@
 import { bug, type ClusterBug } from "../../planted/cluster.ts";
 
-const VOTE = "store/core/clock_vote.ts";
-const CLOCK = "store/server/expiry_clock.ts";
+const VOTE = "cluster/store/core/clock_vote.ts";
+const CLOCK = "cluster/store/server/expiry_clock.ts";
 
 /** The bugs that `ExpiryChecks` must find. */
 export const clockBugs: readonly ClusterBug[] = [

@@ -1,8 +1,8 @@
-import type { State } from "../../../coordination/core/state.ts";
+import type { State } from "../../../cluster/coordination/core/state.ts";
 import type { Prng } from "../../../kit/pure/prng.ts";
-import { queue } from "../../../messaging/mod.ts";
-import { MAX_SKEW_MS } from "../../../store/core/clock_vote.ts";
-import { storeNamespace } from "../../../store/core/keys.ts";
+import { queue } from "../../../cluster/services/messaging.ts";
+import { MAX_SKEW_MS } from "../../../cluster/store/core/clock_vote.ts";
+import { storeNamespace } from "../../../cluster/store/core/keys.ts";
 import { keyIn, partitionOf, PARTITIONS, type Process, replicaOf, sleep } from "../process.ts";
 import type { Workload } from "../scenario.ts";
 import type { ClusterWorld } from "../world.ts";

@@ -1,4 +1,4 @@
-import { memberNamed, type State } from "../../../coordination/core/state.ts";
+import { memberNamed, type State } from "../../../cluster/coordination/core/state.ts";
 import { PARTITIONS, type Process, TIMES } from "../process.ts";
 import type { ClusterWorld, Slot } from "../world.ts";
 import type { ClockFaults } from "./clock_faults.ts";

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { ClusterError } from "../../../coordination/errors.ts";
+import { ClusterError } from "../../../cluster/coordination/errors.ts";
 import { pause } from "../../../kit/scheduling/clock_waits.ts";
 import {
   type Queue,
@@ -12,8 +12,8 @@ import {
   type Task,
   type TaskHandler,
   type WorkOptions,
-} from "../../../messaging/mod.ts";
-import { decodeCommand } from "../../../messaging/queue/core/commands.ts";
+} from "../../../cluster/services/messaging.ts";
+import { decodeCommand } from "../../../cluster/services/queues/core/commands.ts";
 import type { SimClient } from "../clients/client.ts";
 import type { Clients } from "../clients/clients.ts";
 import { repairClocks } from "../clocks.ts";

@@ -1,8 +1,8 @@
-import type { State } from "../../../coordination/core/state.ts";
-import { announceExit } from "../../../coordination/exits.ts";
+import type { State } from "../../../cluster/coordination/core/state.ts";
+import { announceExit } from "../../../cluster/coordination/exits.ts";
 import { pause } from "../../../kit/scheduling/clock_waits.ts";
 import type { Prng } from "../../../kit/pure/prng.ts";
-import { queue, type Task, type WorkOptions } from "../../../messaging/mod.ts";
+import { queue, type Task, type WorkOptions } from "../../../cluster/services/messaging.ts";
 import { SimClient } from "../clients/client.ts";
 import type { Clients } from "../clients/clients.ts";
 import { Losses } from "../losses.ts";

@@ -1,5 +1,5 @@
 import type { ClusterOptions } from "../../../cluster/options.ts";
-import type { State } from "../../../coordination/core/state.ts";
+import type { State } from "../../../cluster/coordination/core/state.ts";
 import type { Prng } from "../../../kit/pure/prng.ts";
 import { Losses } from "../losses.ts";
 import { keyIn, partitionOf, PARTITIONS, type Process, sleep } from "../process.ts";

@@ -61,7 +61,7 @@ serveCalls({
 });
 
 if (role === "client") {
-  const { createClient } = await import("../../../client/mod.ts");
+  const { createClient } = await import("../../../cluster/client/mod.ts");
   await startLoad(createClient({ endpoints: [...seeds], secret }));
 } else if (role === "mounted") {
   const { serve } = await import("@hono/node-server");

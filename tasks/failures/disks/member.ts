@@ -1,7 +1,7 @@
 /** A member process of `deno task disks:failures`. @module */
 import { Cluster, raft } from "../../../cluster/mod.ts";
-import { queue } from "../../../messaging/mod.ts";
-import { objects } from "../../../objects/mod.ts";
+import { queue } from "../../../cluster/services/messaging.ts";
+import { objects } from "../../../cluster/services/objects/mod.ts";
 import { serveCalls } from "../../../tests/support/remote.ts";
 
 const KEYS = Array.from({ length: 24 }, (_, i) => `key${i}`);

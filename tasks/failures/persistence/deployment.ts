@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import type { TestPostgres } from "../../../coordination/postgres/_harness.ts";
+import type { TestPostgres } from "../../../cluster/coordination/postgres/_harness.ts";
 import { eventually, Program, thisRuntime } from "../../../tests/support/program.ts";
 import type { Remote } from "../../../tests/support/remote.ts";
 import type { Acknowledged, functions } from "./member.ts";

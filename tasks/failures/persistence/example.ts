@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import type { TestPostgres } from "../../../coordination/postgres/_harness.ts";
+import type { TestPostgres } from "../../../cluster/coordination/postgres/_harness.ts";
 import { freePorts } from "../../../tests/_free_ports.ts";
 import { eventually, Program } from "../../../tests/support/program.ts";
 import { cacheCopy } from "../../../tests/support/app/copies.ts";

@@ -6,9 +6,9 @@
 import process from "node:process";
 import { setTimeout as delay } from "node:timers/promises";
 import pg from "pg";
-import { queue } from "../../../messaging/mod.ts";
+import { queue } from "../../../cluster/services/messaging.ts";
 import { Cluster, postgres } from "../../../mod.ts";
-import { exclusive, objects } from "../../../objects/mod.ts";
+import { exclusive, objects } from "../../../cluster/services/objects/mod.ts";
 import { serveCalls } from "../../../tests/support/remote.ts";
 
 /** The kind of call, the process that made it, and how many such calls of it have succeeded. */

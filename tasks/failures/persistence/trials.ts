@@ -6,7 +6,7 @@
  */
 import { assert, assertRejects } from "@std/assert";
 import { setTimeout as delay } from "node:timers/promises";
-import { startPostgres } from "../../../coordination/postgres/_harness.ts";
+import { startPostgres } from "../../../cluster/coordination/postgres/_harness.ts";
 import { Deployment, LEASE_MS } from "./deployment.ts";
 import { killExample } from "./example.ts";
 

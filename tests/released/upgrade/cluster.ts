@@ -5,8 +5,8 @@
  * @module
  */
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
-import { startPostgres } from "../../../coordination/postgres/_harness.ts";
-import { MAX_PROTOCOL } from "../../../coordination/core/levels.ts";
+import { startPostgres } from "../../../cluster/coordination/postgres/_harness.ts";
+import { MAX_PROTOCOL } from "../../../cluster/coordination/core/levels.ts";
 import { freePorts } from "../../_free_ports.ts";
 import { eventually, type Program } from "../../support/program.ts";
 import { type Build, outputOf } from "../builds.ts";

@@ -51,8 +51,8 @@ serveCalls({
   close: () => cluster.close(),
   /** Only in the current version, as the level is not public. */
   async level(): Promise<number> {
-    const { internalsOf } = await import("../../../cluster/internals.ts");
-    const { levelOf } = await import("../../../coordination/protocol.ts");
+    const { internalsOf } = await import("../../../cluster/member/internals.ts");
+    const { levelOf } = await import("../../../cluster/coordination/protocol.ts");
     return levelOf(internalsOf(cluster, "read the level").running("read the level").state);
   },
   isSettled: (size: number): boolean =>

@@ -1,0 +1,203 @@
+import { assertSupportedRuntime } from "../../kit/runtime_version.ts";
+import { ClusterError } from "../coordination/errors.ts";
+import type { Held } from "../coordination/leaderships.ts";
+import { assertKnown } from "../../kit/pure/options.ts";
+import { listed } from "../../kit/pure/words.ts";
+import { StoppedError } from "../../kit/stopped_error.ts";
+import { watch } from "../../kit/watch.ts";
+import { Cache } from "./cache.ts";
+import { call } from "./call.ts";
+import type { ClusterClient, PendingClient } from "./client.ts";
+import type { ClientData } from "./data/open.ts";
+import type { ClientExclusiveOptions } from "./data/types.ts";
+import { etcdSource } from "./etcd_source.ts";
+import { routedFetch } from "./fetch.ts";
+import { HttpSource } from "./http_source.ts";
+import { defineClientInternals, defineConnector, isOutage } from "./internals.ts";
+import { type ClientOptions, type Settings, settingsOf } from "./options.ts";
+import { quorum } from "./quorum.ts";
+import { type ClientContext, Scope, Scopes, type TimedOptions } from "./scope.ts";
+import { UnusableResponseError } from "./topology.ts";
+
+/**
+ * Creates a client, and resolves when it has the cluster's view. Endpoints that do not answer are tried again until `timeoutMs`.
+ * An adapter that is given the promise keeps trying after that.
+ *
+ * @example Usage
+ * ```ts
+ * import { Cluster } from "@ck/cluster";
+ * import { createClient } from "@ck/cluster/client";
+ * import { assertEquals } from "@std/assert";
+ *
+ * await using cluster = await Cluster.join({ name: "a", listen: "127.0.0.1:0" });
+ * await using client = await createClient({ endpoints: [cluster.self.addr] });
+ *
+ * assertEquals(client.leader("user:42")?.name, "a");
+ * assertEquals(await client.call("user:42", (member) => member.addr), cluster.self.addr);
+ * ```
+ *
+ * @throws {TypeError | RangeError} When an option is unknown, missing or wrong.
+ * @throws {ClusterError} `unreachable`, with each endpoint's error; `otherSecret`. Nothing is left open.
+ */
+export function createClient(options: ClientOptions): PendingClient {
+  const closed = new AbortController();
+  let latest: Promise<ClusterClient> | undefined;
+  const first = async () => {
+    assertSupportedRuntime("create a client");
+    const settings = settingsOf(options);
+    const signal = AbortSignal.any([closed.signal, settings.signal ?? closed.signal]);
+    const attempt = () => {
+      latest = connect({ ...settings, signal });
+      return latest;
+    };
+    return await attempt().catch((error) => {
+      if (mayConnectLater(error)) defineConnector(error, { connect: attempt, mayConnectLater });
+      throw error;
+    });
+  };
+  return Object.assign(first(), {
+    async close() {
+      closed.abort(new StoppedError("create a client"));
+      await latest?.then((client) => client.close(), () => {});
+    },
+  });
+}
+
+/** Whether `createClient()` may succeed later with the same options. */
+export function mayConnectLater(error: unknown): error is Error {
+  return isOutage(error) && !((error as Error).cause instanceof UnusableResponseError);
+}
+
+async function connect(settings: Settings): Promise<ClusterClient> {
+  const { secret, tls } = settings;
+  const loaded = secret === undefined && tls === undefined ? undefined : await loadData();
+  const cache = new Cache(settings.clusterName);
+  const closed = new AbortController();
+  const source = settings.etcd === undefined
+    ? new HttpSource(settings, cache, closed.signal, loaded?.viewFetchFor(tls))
+    : etcdSource(settings, cache, closed.signal);
+  const context = { settings, cache, source, scopes: new Scopes(cache) };
+  let following: Promise<void> | undefined;
+  let data: ClientData | undefined;
+  const close = async () => {
+    if (data) await data.drain();
+    cache.watchers.end();
+    closed.abort();
+    data?.close();
+    await following;
+  };
+  try {
+    await viewWithin(context, settings, () =>
+      new Promise((resolve, reject) => {
+        const unsubscribe = cache.watchers.subscribe(() => {
+          unsubscribe();
+          resolve(true);
+        }, () => {});
+        following = source.follow().catch(reject);
+      }));
+    if (secret !== undefined) data = await loaded!.openData(context);
+  } catch (error) {
+    await close();
+    throw error;
+  }
+  return clientOf(context, close, data);
+}
+
+type DataModule = typeof import("./data/open.ts");
+
+/** Shared, as Deno 2.8.0 fails concurrent imports. A client has no health, so browsers are spared `loadModule()`. */
+let loading: Promise<DataModule> | undefined;
+
+async function loadData(): Promise<DataModule> {
+  loading ??= import("./data/open.ts").finally(() => {
+    loading = undefined;
+  });
+  // In a browser bundle the module is empty.
+  const loaded = { ...await loading };
+  if (loaded.openData !== undefined) return loaded;
+  throw new TypeError(
+    "Cannot create a client with 'secret' or 'tls' in a browser bundle: bundle it for Node",
+  );
+}
+
+/** Waits for a view. */
+async function viewWithin(
+  context: ClientContext,
+  options: TimedOptions,
+  request: () => Promise<boolean>,
+): Promise<void> {
+  const scope = new Scope(context, options);
+  let cause: unknown;
+  try {
+    if (await scope.run(request)) return;
+  } catch (error) {
+    if (scope.ended === "stopped") throw error;
+    cause = error;
+  } finally {
+    scope.dispose();
+  }
+  const why = listed(context.source.problems, "; ") || "no endpoint responded";
+  throw new ClusterError("unreachable", `Cannot get the cluster's view: ${why}`, { cause });
+}
+
+/** Assembles the public handle. */
+export function clientOf(
+  context: ClientContext,
+  close: () => Promise<void>,
+  data: ClientData | undefined,
+): ClusterClient {
+  const { cache, source } = context;
+  const read = () => {
+    source.touch?.();
+    return cache;
+  };
+  const dataFor = (action: string): ClientData => {
+    if (data !== undefined) return data;
+    throw new TypeError(`Cannot ${action} as the client needs the cluster's secret: set 'secret'`);
+  };
+  const client: ClusterClient = {
+    get members() {
+      return read().view.members;
+    },
+    get partitions() {
+      return read().view.partitions;
+    },
+    get version() {
+      return read().view.version;
+    },
+    get problems() {
+      return Object.freeze(source.problems);
+    },
+    partition: (key) => cache.partition(key),
+    leader: (of) => read().placement(of).leader,
+    replicas: (of) => read().placement(of).replicas,
+    watch: (options) =>
+      watch({
+        current: () => cache.view,
+        subscribe: (change, end) => cache.watchers.subscribe(change, end),
+      }, options),
+    refresh: (options = {}) => viewWithin(context, options, () => source.refresh()),
+    async call(of, send, options = {}) {
+      assertKnown("call", options, ["to", "idempotent", "retries", "timeoutMs", "signal"]);
+      return await call(context, of, send, options);
+    },
+    fetch: (of, path, options = {}) => routedFetch(context, of, path, options),
+    async quorum(of, send, options = {}) {
+      assertKnown("call a quorum", options, ["needed", "timeoutMs", "signal"]);
+      return await quorum(context, of, send, options);
+    },
+    store: (name, options) => dataFor("use a store").store(name, options),
+    objects: (kind) => dataFor("use objects").objects(kind),
+    queue: (name, options) => dataFor("use a queue").queue(name, options),
+    channel: (name) => dataFor("use a channel").channel(name),
+    async exclusive<R>(name: string, work: (lock: Held) => R, options?: ClientExclusiveOptions) {
+      return await dataFor("take a lock").exclusive(name, work, options) as Awaited<
+        R
+      >;
+    },
+    close,
+    [Symbol.asyncDispose]: close,
+  };
+  defineClientInternals(client, (action) => dataFor(action).internals);
+  return Object.freeze(client);
+}

@@ -1,0 +1,196 @@
+/**
+ * A client's stand-in for a member's engine. It runs the members' `StoreClient`, whose operations
+ * take the session's link in place of the data plane.
+ *
+ * @module
+ */
+import { MAX_STALLED, type Routing } from "../../member/relay/protocol.ts";
+import { hasFeature, levelFor } from "../../coordination/core/features.ts";
+import { NO_STATE, type State } from "../../coordination/core/state.ts";
+import { timingOf } from "../../coordination/core/timing.ts";
+import type { Caller, Endpoint } from "../../coordination/engine.ts";
+import { ClusterError } from "../../coordination/errors.ts";
+import { partitioner } from "../../coordination/placement/partitioner.ts";
+import { Services } from "../../coordination/components.ts";
+import { Calls } from "../../../kit/calls.ts";
+import { LogThrottle } from "../../../kit/logger.ts";
+import { Watchers } from "../../../kit/watch.ts";
+import { StoreClient } from "../../store/caller/store_caller.ts";
+import type { Cause } from "../../store/caller/failures.ts";
+import type { RequestContext } from "../../store/caller/member.ts";
+import { type Operation, REFUSED, type Result } from "../../store/core/operation.ts";
+import { StoreStats } from "../../store/stats.ts";
+import type { Callback } from "../../../transport/rpc/method.ts";
+import { isOutage } from "../internals.ts";
+import type { ClientContext } from "../scope.ts";
+import type { ClientEnvironment } from "./environment.ts";
+import type { Link } from "./link.ts";
+import { ClientOrder } from "../../member/relay/order.ts";
+import { DeclaredPolicies } from "./policies.ts";
+import { Session } from "./session.ts";
+
+/** The member is asked about the partitions whose calls have waited this long. */
+const STALL_MS = 200;
+const REPORT_INTERVAL_MS = 1_000;
+const UNEXPLAINED: Cause = ["timeout", "no response came. Check the members' load and connections"];
+
+/** What the handles of a client run on. */
+export class ClientEngine implements Caller, RequestContext {
+  readonly clock: Caller["clock"];
+  readonly wallMs: Caller["wallMs"];
+  readonly random: Caller["random"];
+  readonly defer: Caller["defer"];
+  readonly logger: Caller["logger"];
+  readonly pacer: Caller["pacer"];
+  readonly services: Services = new Services();
+  readonly calls: Calls = new Calls();
+  readonly watchers: Watchers = new Watchers();
+  /** The remote endpoints, by name. */
+  readonly endpoints: Map<string, unknown> = new Map();
+  readonly session: Session;
+  readonly order: ClientOrder;
+  readonly policies: DeclaredPolicies;
+  readonly requests: StoreClient;
+  readonly data: { level: number; readonly clockSkewMs: 0; readonly stats: StoreStats };
+  /** It has only the protocol level and the leaders. These three are set by the first link. */
+  state: State = NO_STATE;
+  local!: Caller["local"];
+  partition!: (key: string) => number;
+  readonly #reports = new LogThrottle(REPORT_INTERVAL_MS);
+  #link: Link | undefined;
+  #routing: Routing | undefined;
+  #isConnecting = false;
+  #staysUntilMs = -Infinity;
+
+  constructor(context: ClientContext, environment: ClientEnvironment) {
+    this.clock = environment.clock;
+    this.wallMs = environment.wallMs;
+    this.random = environment.random;
+    this.defer = environment.defer;
+    this.logger = environment.logger;
+    this.pacer = environment.pacer;
+    this.session = new Session(context, environment, {
+      detectsFreezes: true,
+      restore: (link) => this.policies.restore(link),
+      // The workers of other processes need the policies, even while this client is idle.
+      staysConnected: () => !this.policies.isEmpty,
+      follow: ({ routing }) => ({
+        version: routing?.version ?? 0,
+        stalled: [...new Set(this.requests.stalled(STALL_MS))].slice(0, MAX_STALLED),
+      }),
+      onStatus: (link) => this.#follow(link),
+    });
+    const id = [0, 1].map(() => Math.floor(this.random() * 2 ** 52).toString(36)).join("_");
+    this.order = new ClientOrder(id);
+    this.policies = new DeclaredPolicies(this.session, this.order);
+    const route = this.#route.bind(this);
+    const data = {
+      level: 0,
+      clockSkewMs: 0 as const,
+      stats: new StoreStats(),
+      route,
+      replica: () => undefined,
+    };
+    this.data = data;
+    this.requests = new StoreClient(this, data, {
+      id,
+      timeoutMs: context.settings.timeoutMs,
+      isRelayed: true,
+      causeOf: (id) => this.session.outage ?? this.#link?.causes.get(id) ?? UNEXPLAINED,
+      onTimeout: (partition, message) => this.#timedOut(partition, message),
+    });
+  }
+
+  readonly fail = (error: unknown): void => this.logger.error("a client's step failed", { error });
+
+  /** A client has no health of its own, so its member shows the problem. */
+  readonly monitor: Caller["monitor"] = {
+    raise: (key, message) => {
+      if (this.#reports.pass(key, this.clock.now()) === undefined) return;
+      this.session.link?.request({ type: "timedOut", message }).catch(() => {});
+    },
+  };
+
+  uniqueName(): string {
+    return this.requests.uniqueName();
+  }
+
+  connect<T>({ name }: Endpoint<T>): T {
+    return this.endpoints.get(name) as T;
+  }
+
+  close(): void {
+    this.calls.stop();
+    this.requests.close();
+    this.watchers.end();
+    this.session.close();
+  }
+
+  #route(partition: number, operation: Operation, callback: Callback<Result>): void {
+    const { link } = this.session;
+    if (link === undefined) {
+      this.#reconnect();
+      callback.resolve(REFUSED.notLeader);
+    } else if (!hasFeature(this.data, "clientOperations")) callback.resolve(REFUSED.unsupported);
+    else if (this.policies.holds(link, operation)) callback.resolve(REFUSED.busy);
+    else link.execute({ partition, operation }, callback);
+  }
+
+  /** One request waits for a link on behalf of all operations. */
+  #reconnect(): void {
+    if (this.#isConnecting) return;
+    this.#isConnecting = true;
+    this.session.request({ type: "ready" }).catch((error) => {
+      if (!(error instanceof ClusterError) || isOutage(error)) return;
+      this.requests.failAll((mayHaveRun) =>
+        mayHaveRun
+          ? new ClusterError(
+            error.reason,
+            "Cannot learn the call's outcome, as no member serves this client any more",
+            { cause: error, outcome: "unknown" },
+          )
+          : error
+      );
+    }).finally(() => {
+      this.#isConnecting = false;
+    });
+  }
+
+  #follow(link: Link): void {
+    this.policies.sendStores(link);
+    const hasMoved = link !== this.#link;
+    if (!hasMoved && link.routing === this.#routing) return;
+    this.#link = link;
+    this.#routing = link.routing;
+    const { received, view } = this.session.context.cache;
+    const { hash = received!.hash, leaseMs = 0, failoverMs = 0, level = 0 } = link.routing ?? {};
+    const leaders = link.routing?.leaders ?? view.partitions.map(() => null);
+    // The requests for earlier releases cannot express the later features of stores.
+    this.data.level = hasFeature({ level }, "clientOperations")
+      ? level
+      : levelFor("storeOperations");
+    // A client cannot tell a lost majority from a failover, so its calls never fail early.
+    this.local = { leaseMs, failoverMs, timing: timingOf(leaseMs), hasQuorum: true };
+    this.partition = partitioner(leaders.length, hash as "xxh64");
+    const partitions = leaders.map((leader) => ({
+      version: 0,
+      inSync: [],
+      lagging: [],
+      ...leader && { leader: { member: `${leader[0]}`, session: 0, epoch: leader[1] } },
+    }));
+    this.state = { ...NO_STATE, level: this.data.level, partitions };
+    this.requests.update(this.state, hasMoved);
+  }
+
+  /** Another member may reach the leader that this one cannot. */
+  #timedOut(partition: number, message: string): void {
+    const { link, context: { settings: { timeoutMs } } } = this.session;
+    if (link === undefined || this.clock.now() < this.#staysUntilMs) return;
+    this.#staysUntilMs = this.clock.now() + timeoutMs;
+    // A shorter timeout, or one during a freeze of this process, is no sign of a fault in the cluster.
+    if (link.causes.has(partition) && timeoutMs > this.local.failoverMs) {
+      this.monitor.raise("timeouts", message);
+    }
+    this.session.suspect(link);
+  }
+}

@@ -1,0 +1,35 @@
+import type { MemberContext } from "../../coordination/member_context.ts";
+import { systemClockOf } from "../../../kit/clock.ts";
+import { defaultLogger, harmless, SILENT } from "../../../kit/logger.ts";
+import { REAL_TIMERS } from "../../../kit/real_timers.ts";
+import { nextTurn } from "../../../kit/scheduling/next_turn.ts";
+import { Pacer } from "../../../kit/scheduling/pacer.ts";
+import type { Settings } from "../options.ts";
+import { type Dialer, dialerOf } from "./dialer.ts";
+
+/** It is taken now, so that a test's mock of the time does not look like a freeze. */
+const realWallMs = Date.now;
+
+/** All that a client takes from its process and network. A simulation replaces it. */
+export interface ClientEnvironment
+  extends Pick<MemberContext, "clock" | "wallMs" | "random" | "defer" | "logger" | "pacer"> {
+  readonly dial: Dialer;
+  /** Lets virtual time pass while a promise is pending. */
+  readonly waiting: <T>(promise: Promise<T>) => Promise<T>;
+}
+
+export function environmentOf(settings: Settings): ClientEnvironment {
+  const { logger } = settings;
+  const clock = systemClockOf(undefined, REAL_TIMERS);
+  return {
+    clock,
+    wallMs: realWallMs,
+    // `Math.random` repeats in processes that start from one snapshot.
+    random: () => Number(crypto.getRandomValues(new BigUint64Array(1))[0]! >> 12n) / 2 ** 52,
+    pacer: new Pacer({ clock, defer: nextTurn }),
+    defer: nextTurn,
+    logger: logger === false ? SILENT : harmless(logger ?? defaultLogger(false)),
+    dial: dialerOf(settings),
+    waiting: (promise) => promise,
+  };
+}

@@ -1,0 +1,209 @@
+// @ts-nocheck: test code
+import { assert, assertEquals, assertRejects } from "@std/assert";
+import { describe, it } from "node:test";
+import { Server } from "socket.io";
+import { createAdapter } from "../../../adapters/socket.io.ts";
+import { backendOf } from "../../coordination/coordination.ts";
+import { channel, queue } from "../../services/messaging.ts";
+import { assertRefused, clusterOf, MIB, range, usageOf } from "../../store/_harness.ts";
+import { runtimeOf } from "../../store/wal/_harness.ts";
+import { virtualClient } from "../../../sim/cluster/clients/virtual_client.ts";
+import { clientInternalsOf } from "../internals.ts";
+
+const secret = "correct horse battery staple";
+const linkOf = (client) => clientInternalsOf(client, "test").running("test").session.link;
+
+/** The client starts at the member `a`. */
+async function setUp(names = "abc", options = {}) {
+  const cluster = await clusterOf(names, { secret, ...options });
+  const { world, members: [a] } = cluster;
+  const { view, options: { clusterName } } = runtimeOf(a);
+  const connect = (more, name) =>
+    virtualClient(backendOf(world).simulatedHost(name), {
+      cluster: clusterName,
+      hash: "xxh64",
+      view,
+    }, {
+      endpoints: [a.self.addr],
+      secret,
+      timeoutMs: 30_000,
+      ...more,
+    });
+  return { ...cluster, connect, client: await connect({}, "client") };
+}
+
+const FAULTS = {
+  crashes: ({ world }) => world.crash("a"),
+  "is paused": ({ world }) => world.pause("a", 9_000),
+  "is cut off from it": ({ world }) => world.split(["a"], ["b", "c", "client"]),
+  closes: ({ members: [a] }) => a.close(),
+  "resets the stream": ({ client }) => linkOf(client).close(),
+};
+
+describe("a client's calls", () => {
+  for (const [name, fault] of Object.entries(FAULTS)) {
+    it(`apply once and in order if its member ${name}`, async () => {
+      const cluster = await setUp(), { client, members } = cluster;
+      const store = client.store("s"), tasks = client.queue("q");
+      await Promise.all(range(30).map((i) => store.set(`${i}`, 0)));
+      const { clock } = runtimeOf(members[1]);
+      const steps = range(40).map((step) =>
+        new Promise((resolve) => clock.setTimer(step / 2, resolve)).then(() =>
+          Promise.all([
+            store.increment(`n${step % 8}`).then(({ value }) => value),
+            store.update(`${step}`, () => 1),
+            store.delete(`${step}`),
+            tasks.add(step, { key: "k" }),
+            step === 20 && fault(cluster),
+          ])
+        )
+      );
+      await cluster.world.advance(20_000);
+      assertEquals((await Promise.all(steps)).map(([n]) => n), range(40).map((i) => 1 + (i >> 3)));
+      assertEquals(await Array.fromAsync(store.list(), ([, value]) => value), Array(8).fill(5));
+      const seen = [];
+      queue(members[1], "q").work(({ data }) => void seen.push(data));
+      await cluster.world.advance(5_000);
+      assertEquals(seen, range(40));
+    });
+  }
+
+  it("do not apply again when a member wakes after leaders have forgotten them", async () => {
+    const { world, client, members: [, b] } = await setUp("abc", {
+      partitions: 3,
+      encryption: "off",
+    });
+    const key = range(99).map(String).find((key) => b.isLeader(key));
+    await b.store("s").set(key, 0);
+    world.pause("a", 340_000);
+    await client.store("s").increment(key);
+    await client.close();
+    await world.advance(345_000);
+    assertEquals(await b.store("s").get(key), 1);
+  });
+
+  it("name the cause of a timeout", async () => {
+    const { world, client, members: [a, b] } = await setUp("abc", { replicas: 1 });
+    const key = range(99).map(String).find((key) => b.isLeader(key));
+    await client.store("s").set(key, 1);
+    world.split(["a", "client"], ["b"], ["c"]);
+    await assertRefused(client.store("s").get(key), "noMajority", a.self.addr);
+  });
+
+  it("count in the member's metrics, and follow the store's policy", async () => {
+    const { world, client, members: [a] } = await setUp("a");
+    const store = client.store("s", { maxBytes: 1_000 });
+    assertEquals(await store.getOrSet("key", () => "x".repeat(2_000)), await store.get("key"));
+    await world.advance(2_000);
+    await assertRefused(store.set("other", 1), "full");
+    const { reads, writes, hits } = runtimeOf(a).data.stats.of("s");
+    assertEquals([reads.count, hits, [...writes.failures]], [2, 1, [["full", 1]]]);
+  });
+
+  it("leave small records, which are freed after five minutes", async () => {
+    const { world, connect, members: [a] } = await setUp("a", { partitions: 1 });
+    for (const i of range(20)) {
+      await using script = await connect();
+      const store = script.store("s"), value = "x".repeat(4_000 + i);
+      await (i % 2 === 0 ? store.set("key", value) : store.update("key", () => value));
+    }
+    const records =
+      () => [runtimeOf(a).data.replica(0).followers.writeOrder.size, usageOf(a).deduplicationBytes];
+    await world.advance(295_000);
+    assertEquals(records(), [20, 20 * 64]);
+    await world.advance(40_000);
+    assertEquals(records(), [0, 0]);
+  });
+
+  it("gain the new guarantees when the cluster is upgraded", async () => {
+    const { world, client, join, members: [a] } = await setUp("a", { maxProtocol: 6 });
+    const store = client.store("s"), tasks = client.queue("q", { keepResultMs: 60_000 });
+    assertEquals((await Promise.all([store.update("key", () => MIB), world.advance(100)]))[0], MIB);
+    await Promise.all([tasks.add(1), world.advance(1_000)]);
+    await assertRefused(store.getOrSet("key", () => 2), "upgradePending");
+    const b = await join("b", { maxProtocol: 7 });
+    clientInternalsOf(client, "test").running("test").session.context.cache.view =
+      runtimeOf(b).view;
+    await a.leave();
+    await world.advance(10_000);
+    assertEquals([await store.getOrSet("key", () => 2), (await tasks.stats()).waiting], [MIB, 1]);
+  });
+});
+
+describe("a client's result()", () => {
+  for (const maxProtocol of [6, 7]) {
+    it(`outlasts an outage that is longer than its timeout, at level ${maxProtocol}`, async () => {
+      const { world, client, members: [a] } = await setUp("a", { maxProtocol });
+      const tasks = queue(a, "q", { keepResultMs: 600_000 });
+      const result = client.queue("q").result(await tasks.add(1)).catch((error) => error);
+      world.split(["a"], ["client"]);
+      await world.advance(70_000);
+      world.split();
+      tasks.work(() => 7);
+      await world.advance(15_000);
+      assertEquals(await result, 7);
+    });
+  }
+
+  it("rejects at a protocol level that has adds but no results", async () => {
+    const { world, client } = await setUp("a", { maxProtocol: 2 });
+    await Promise.all([
+      assertRefused(client.queue("q").result("id"), "upgradePending"),
+      world.advance(100),
+    ]);
+  });
+});
+
+describe("clients", () => {
+  it("spread over their endpoints", async () => {
+    const { connect, members } = await setUp();
+    const endpoints = members.map(({ self }) => self.addr);
+    const clients = await Promise.all(range(20).map(() => connect({ endpoints })));
+    assertEquals(new Set(clients.map((client) => linkOf(client).addr)), new Set(endpoints));
+  });
+
+  it("get each message once, without a gap, while their member closes", async () => {
+    const { world, client, members: [a, b, c] } = await setUp();
+    const [seen, sent] = [[], []], { clock } = runtimeOf(b);
+    const publishers = [channel(b, "news"), channel(c, "news"), client.channel("news")];
+    await client.channel("news").subscribe((one) => seen.push(one), {
+      onGap: () => seen.push("gap"),
+    });
+    for (const i of range(900)) {
+      clock.setTimer(i / 4, () => sent.push(publishers[i % 3].publish(i)));
+    }
+    clock.setTimer(20, () => sent.push(a.close()));
+    await world.advance(1_000);
+    assert(!runtimeOf(b).state.members.some(({ name, leaving }) => name === "a" && !leaving));
+    await world.advance(10_000);
+    await Promise.all(sent);
+    assertEquals(seen.filter((i) => i % 3 === 0), range(300).map((i) => 3 * i));
+    assertEquals(seen.toSorted((x, y) => x - y), range(900));
+  });
+
+  it("carry Socket.IO's packets both ways, in order, while their member closes", async () => {
+    const { world, client, members: [a, b] } = await setUp();
+    const { clock } = runtimeOf(b);
+    const servers = [client, b].map((host) => new Server({ adapter: createAdapter(host) }));
+    const heard = [[], []];
+    await world.advance(1_000);
+    for (const [at, io] of servers.entries()) {
+      io.on("part", (i) => heard[at].push(i));
+      for (const i of range(300)) clock.setTimer(i, () => io.serverSideEmit("part", i));
+    }
+    clock.setTimer(20, () => a.close());
+    await world.advance(10_000);
+    assertEquals(heard, [range(300), range(300)]);
+  });
+
+  it("are served for 2 s by a closing member that they cannot leave", async () => {
+    const { connect, members: [a, b] } = await setUp();
+    const news = (await connect({ discover: false, timeoutMs: 1_000 })).channel("news");
+    const after = (ms) => new Promise((resolve) => runtimeOf(b).clock.setTimer(ms, resolve));
+    await Promise.all([
+      after(1_900).then(() => news.publish(1)),
+      after(2_000).then(() => assertRejects(() => news.publish(2))),
+      a.close(),
+    ]);
+  });
+});

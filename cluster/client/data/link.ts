@@ -1,0 +1,224 @@
+import {
+  CHANGED,
+  type ClientResponse,
+  EXECUTE,
+  type Follow,
+  type OperationRequest,
+  PING,
+  type REFUSALS,
+  REQUEST,
+  type Routing,
+} from "../../member/relay/protocol.ts";
+import { ClusterError } from "../../coordination/errors.ts";
+import type { Clock } from "../../../kit/clock.ts";
+import type { Cause } from "../../store/caller/failures.ts";
+import type { Result } from "../../store/core/operation.ts";
+import { Connection } from "../../../transport/rpc/connection.ts";
+import type { Callback, Method } from "../../../transport/rpc/method.ts";
+import type { Conn } from "../../../transport/transport.ts";
+import type { SafeRequest, UnorderedRequest } from "./requests.ts";
+
+const PING_INTERVAL_MS = 1_000;
+/** Counted in intervals, so that a pause of this process is not held against the member. */
+const MAX_SILENT_INTERVALS = 5;
+const SLICE_BYTES = 1024 * 1024;
+/** After a pause of this process that is longer, the member or the network may have dropped the stream. */
+const MAX_PAUSE_MS = 3_000;
+
+/** Options of {@link Link}. */
+export interface LinkOptions {
+  readonly addr: string;
+  readonly clock: Clock;
+  /** If given, the link detects freezes. Unlike `clock`, it advances while the machine is suspended. */
+  readonly wallMs: (() => number) | undefined;
+  /** After twice this long, a call that was given up is forgotten. */
+  readonly timeoutMs: number;
+  readonly onClose: () => void;
+  /** Returns what each probe asks of the member's status. */
+  readonly follow?: (link: Link) => Follow;
+  /** Gets the result of a probe every second, and when the member reports a change. */
+  readonly onProbe: (refusal: keyof typeof REFUSALS | undefined) => void;
+}
+
+/** A stream to one member. It closes when the member stops responding, however long its calls take. */
+export class Link {
+  readonly addr: string;
+  /** It changes with each bootstrap. It is empty for members of release 0.6.0 or earlier. */
+  clusterId: string = "";
+  isRetired: boolean = false;
+  /** These three are the member's last status. */
+  routing: Routing | undefined;
+  isClosing: boolean = false;
+  causes: ReadonlyMap<number, Cause> = new Map();
+  readonly #options: LinkOptions;
+  readonly #connection: Connection;
+  /** The `reject` of each call in flight, with whether the call is movable. */
+  readonly #calls = new Map<(cause: unknown) => void, boolean>();
+  #cancelCheck: () => void;
+  #awakeAtMs: number;
+  #isReleased = false;
+  #silentIntervals = 0;
+  #suspicions = 0;
+  #clearedSuspicions = 0;
+
+  constructor(conn: Conn, options: LinkOptions) {
+    const { addr, clock, wallMs, timeoutMs, onClose } = options;
+    this.#options = options;
+    this.addr = addr;
+    this.#awakeAtMs = wallMs?.() ?? 0;
+    const watched = withProgress(conn, () => this.#silentIntervals = 0);
+    this.#connection = new Connection(Promise.resolve(watched), conn.remoteAddr, {
+      clock,
+      defer: (act) => queueMicrotask(act),
+      timeoutMs: 2 * Math.max(timeoutMs, PING_INTERVAL_MS * MAX_SILENT_INTERVALS),
+      services: new Map([[CHANGED.name, { method: CHANGED, handle: () => this.#refresh() }]]),
+      onError: () => {}, // the calls in flight get it
+    });
+    this.#cancelCheck = clock.setTimer(PING_INTERVAL_MS, () => this.#check());
+    this.#connection.closeListeners.add(onClose).add(() => this.#cancelCheck());
+  }
+
+  /** Whether a new call may use it. A write on a stream that is already dead would have an unknown outcome. */
+  isUsable(): boolean {
+    this.#detectPause();
+    return !this.isRetired && this.#clearedSuspicions === this.#suspicions;
+  }
+
+  /** Makes it unusable until the member responds to a later probe. */
+  suspect(): void {
+    // Otherwise a process that blocks again and again would never clear it.
+    this.#suspicions = this.#clearedSuspicions + 1;
+  }
+
+  /** Makes it unusable, and closes it once its calls have ended. */
+  retire(): void {
+    this.isRetired = true;
+  }
+
+  /** Resolves to the reason for which the member refuses calls, if it does. */
+  async probe(): Promise<keyof typeof REFUSALS | undefined> {
+    const suspicions = this.#suspicions;
+    const response = await this.#call(REQUEST, {
+      type: "ready",
+      follow: this.#options.follow?.(this),
+    });
+    if (response.type === "refused") return response.why;
+    if (response.type === "result") {
+      this.clusterId = response.value;
+      this.routing = response.status?.routing ?? this.routing;
+      this.isClosing = response.status?.isClosing === true;
+      this.causes = new Map(response.status?.causes);
+    }
+    this.#detectPause();
+    this.#clearedSuspicions = suspicions;
+  }
+
+  /** Resolves to the name of the member's cluster. */
+  ping(): Promise<string> {
+    return this.#call(PING, null);
+  }
+
+  /** @throws {ClusterError} `overloaded`, before anything is sent. */
+  assertWritable(): void {
+    if (!this.#connection.isBacklogged) return;
+    const message =
+      "Cannot send the call as too many are waiting: await some before you start more";
+    throw new ClusterError("overloaded", message);
+  }
+
+  /**
+   * After a rejection the request may have been executed.
+   *
+   * @param isMovable Whether another member may execute it while this one still could.
+   */
+  request(
+    request: SafeRequest | UnorderedRequest,
+    isMovable: boolean = false,
+  ): Promise<ClientResponse> {
+    return new Promise((resolve, reject) => {
+      this.#calls.set(reject, isMovable);
+      this.#connection.call(REQUEST, request, {
+        resolve: (response) => {
+          this.#calls.delete(reject);
+          resolve(response);
+          if (this.#isReleased) this.release();
+        },
+        reject: (cause) => {
+          this.#calls.delete(reject);
+          reject(cause);
+        },
+      });
+    });
+  }
+
+  /** An operation does not keep a retired link open, as its caller sends it again on the next. */
+  execute(request: OperationRequest, callback: Callback<Result>): void {
+    this.#connection.call(EXECUTE, request, callback);
+  }
+
+  /** Closes it as soon as its calls have ended, for a member that waits for that. */
+  release(): void {
+    this.#isReleased = true;
+    if (this.#calls.size === 0) this.close();
+  }
+
+  rejectMovable(cause: Error): void {
+    for (const [reject, isMovable] of this.#calls) {
+      if (!isMovable) continue;
+      this.#calls.delete(reject);
+      reject(cause);
+    }
+  }
+
+  close(cause?: Error): void {
+    this.#connection.close(cause);
+  }
+
+  #call<Req, Res>(method: Method<Req, Res>, request: Req): Promise<Res> {
+    return new Promise<Res>((resolve, reject) =>
+      this.#connection.call(method, request, { resolve, reject })
+    );
+  }
+
+  #detectPause(): void {
+    const nowMs = this.#options.wallMs?.() ?? 0;
+    if (nowMs - this.#awakeAtMs > MAX_PAUSE_MS) this.suspect();
+    this.#awakeAtMs = nowMs;
+  }
+
+  #check(): void {
+    const { clock } = this.#options;
+    if (this.isRetired && this.#calls.size === 0) return this.close();
+    if (++this.#silentIntervals > MAX_SILENT_INTERVALS) {
+      return this.close(
+        new Error(`it sent nothing for ${MAX_SILENT_INTERVALS * PING_INTERVAL_MS} ms`),
+      );
+    }
+    this.#cancelCheck = clock.setTimer(PING_INTERVAL_MS, () => this.#check());
+    this.#detectPause();
+    this.#refresh();
+  }
+
+  #refresh(): void {
+    this.probe().then(this.#options.onProbe, () => {});
+  }
+}
+
+/** Reports signs of the peer's life. Pings are none while they wait behind a large message, in either direction. */
+function withProgress(conn: Conn, onProgress: () => void): Conn {
+  const writeSlices = async (bytes: Uint8Array) => {
+    for (let at = 0; at < bytes.length; at += SLICE_BYTES) {
+      await conn.write(bytes.subarray(at, at + SLICE_BYTES));
+      onProgress();
+    }
+  };
+  return {
+    remoteAddr: conn.remoteAddr,
+    read: () => conn.read().then((chunk) => (onProgress(), chunk)),
+    write: (bytes) => bytes.length > SLICE_BYTES ? writeSlices(bytes) : conn.write(bytes),
+    setReadDeadline: (afterMs) => conn.setReadDeadline(afterMs),
+    close: () => conn.close(),
+    abort: (reason) => conn.abort(reason),
+    [Symbol.asyncDispose]: () => conn[Symbol.asyncDispose](),
+  };
+}

@@ -1,0 +1,233 @@
+import type { ClientRequest, ClientResponse } from "../../member/relay/protocol.ts";
+import { backoffMs } from "../../member/routing/retry.ts";
+import type { Clock } from "../../../kit/clock.ts";
+import { pause, pauseAtMost } from "../../../kit/scheduling/clock_waits.ts";
+import { type ClientContext, Scope, type TimedOptions } from "../scope.ts";
+import type { Cause } from "../../store/caller/failures.ts";
+import type { ClientEnvironment } from "./environment.ts";
+import {
+  describe,
+  errorOf,
+  type Failure,
+  failureOf,
+  outageReasonOf,
+  refusalOf,
+  thrownBy,
+} from "./failures.ts";
+import type { Link } from "./link.ts";
+import { Reconnector, type ReconnectorOptions } from "./reconnector.ts";
+import { type Repeat, repeatOf, type SafeRequest, type UnorderedRequest } from "./requests.ts";
+
+const DRAIN_TIMEOUT_MS = 2_000;
+const DRAIN_INTERVAL_MS = 1;
+
+/** A response to a request that was executed. */
+export type Served = ClientResponse & { readonly type: "result" | "conflict" | "late" };
+
+/** Options of {@link Session.request}. */
+export interface RequestOptions extends Pick<TimedOptions, "timeoutMs"> {
+  readonly signal?: AbortSignal | undefined;
+  /** Keeps it from being sent again after it may have been executed, even if its kind allows that. */
+  readonly isSentOnce?: boolean;
+  /** The address of the member that the request is for. It goes there directly once that is connected. */
+  readonly destination?: string | undefined;
+  /** Gets the stream on which the request was executed. */
+  readonly served?: (link: Link) => void;
+}
+
+/** Options of {@link Session.requestUnordered}. */
+export interface UnorderedOptions extends Pick<RequestOptions, "signal"> {
+  readonly repeat?: Repeat;
+}
+
+/** Options of {@link Session}. */
+export interface SessionOptions
+  extends Partial<Pick<ReconnectorOptions, "follow" | "onStatus" | "restore" | "staysConnected">> {
+  /** Whether a call after a freeze first waits for a probe. Renewals of leases cannot afford that. */
+  readonly detectsFreezes?: boolean;
+  /** Whether all requests wait for `restore`. Otherwise only those of queues and workers do. */
+  readonly restoresFirst?: boolean;
+}
+
+/** Sends requests to one member, and changes to another when that one cannot serve them. */
+export class Session {
+  readonly context: ClientContext;
+  readonly #clock: Clock;
+  readonly #random: () => number;
+  readonly #options: SessionOptions;
+  readonly #reconnector: Reconnector;
+  /** The number of unfinished requests that {@link drain} waits for. */
+  #undrained = 0;
+
+  constructor(
+    context: ClientContext,
+    { clock, dial, random, wallMs }: ClientEnvironment,
+    options: SessionOptions,
+  ) {
+    const { settings: { tls, endpoints, discover, timeoutMs }, cache } = context;
+    const given = endpoints.map((url) => new URL(url))
+      .filter(({ protocol }) => protocol === (tls ? "https:" : "http:"))
+      .map(({ hostname, port }) => `${hostname}:${port || (tls ? 443 : 80)}`);
+    this.context = context;
+    this.#clock = clock;
+    this.#random = random;
+    this.#options = options;
+    // The order is random, so that clients spread over the members, also after a failure.
+    const shuffled = (addresses: readonly string[]) =>
+      addresses.map((addr) => ({ addr, rank: random() })).sort((a, b) => a.rank - b.rank).map((
+        { addr },
+      ) => addr);
+    this.#reconnector = new Reconnector({
+      staysConnected: () => false,
+      ...options,
+      dial,
+      random,
+      clock,
+      wallMs: options.detectsFreezes ? wallMs : undefined,
+      timeoutMs,
+      clusterName: cache.received!.cluster,
+      // Endpoints come before members, whose own addresses a script may not reach.
+      addresses: () => [
+        ...shuffled(given),
+        ...shuffled(
+          cache.view.members.filter(({ live }) => live && discover).map(({ addr }) => addr),
+        ),
+      ],
+    });
+  }
+
+  /** The link for new calls, if there is one now. */
+  get link(): Link | undefined {
+    return this.#reconnector.current;
+  }
+
+  /** Why there is no link. */
+  get outage(): Cause | undefined {
+    const { current, failures } = this.#reconnector;
+    if (current !== undefined || failures.size === 0) return undefined;
+    return [outageReasonOf([...failures.values()]), describe(failures)];
+  }
+
+  suspect(link: Link): void {
+    this.#reconnector.suspect(link);
+  }
+
+  /** @throws {ClusterError} With the causes at all addresses; or what the member threw. */
+  request(request: SafeRequest, options: RequestOptions = {}): Promise<Served> {
+    return this.#send(request, options.isSentOnce ? undefined : repeatOf(request), options);
+  }
+
+  /** As {@link request}, below protocol level 7. Only there does the caller say whether it may be repeated. */
+  requestUnordered(
+    request: UnorderedRequest,
+    options: UnorderedOptions,
+  ): Promise<Served> {
+    return this.#send(request, options.repeat, options);
+  }
+
+  async #send(
+    request: SafeRequest | UnorderedRequest,
+    repeat: Repeat,
+    options: RequestOptions,
+  ): Promise<Served> {
+    const reconnector = this.#reconnector;
+    const scope = new Scope(this.context, options as TimedOptions);
+    const failures = new Map<string, Failure>();
+    const caller = {
+      failures,
+      destination: this.context.settings.discover ? options.destination : undefined,
+    };
+    const isMovable = repeat === "read" || repeat === "deduplicated";
+    const restore = this.#options.restoresFirst || needsPolicies(request)
+      ? this.#options.restore
+      : undefined;
+    let mayHaveRun = false;
+    // A call for a lock that fails releases its ticket, and its work has not run.
+    const mayLast = repeat !== "read" && request.type !== "lock";
+    const failure = (reason: string) => errorOf(reason, failures, mayHaveRun && mayLast);
+    if (isDrained(request)) this.#undrained++;
+    try {
+      for (let rounds = 0;;) {
+        const link = await scope.run((attempt) => reconnector.link(caller, attempt)).catch(
+          (error) => {
+            if (scope.ended !== "timeout") throw error;
+          },
+        );
+        if (typeof link !== "object") {
+          for (const [addr, one] of reconnector.failures) {
+            if (one.reason !== "timeout" || !failures.has(addr)) failures.set(addr, one);
+          }
+          throw failure(link ?? outageReasonOf([...failures.values()]));
+        }
+        link.assertWritable();
+        const { addr } = link, hasFailedHere = failures.has(addr);
+        const mayHaveRunBefore: boolean = mayHaveRun;
+        let response: ClientResponse | undefined;
+        try {
+          if (restore) await scope.run(() => restore(link));
+          response = await scope.run(() => {
+            mayHaveRun = true;
+            return link.request(request, isMovable);
+          });
+        } catch (error) {
+          if (scope.ended === "stopped") throw error;
+          // Only `restore` fails for these reasons, which no retry overcomes.
+          if (["upgradePending", "overloaded"].includes(Object(error).reason)) throw error;
+          if (scope.ended === undefined || !hasFailedHere) failures.set(addr, failureOf(error));
+          if (scope.ended === "timeout") {
+            // The member may have lost its majority while the request waited there.
+            const latest = link.isRetired ? reconnector.failures.get(addr) : undefined;
+            if (latest !== undefined) failures.set(addr, latest);
+            reconnector.suspect(link);
+            throw failure(failures.get(addr)!.reason);
+          }
+        }
+        if (response?.type === "refused" || response?.type === "interrupted") {
+          const why = response.type === "refused" ? response.why : "closing";
+          if (response.type === "refused") mayHaveRun = mayHaveRunBefore;
+          failures.set(addr, failureOf(refusalOf(why)));
+          if (why !== "noObjects") reconnector.retire(link);
+        } else if (response !== undefined) {
+          if (response.type !== "threw") {
+            options.served?.(link);
+            return response;
+          }
+          throw thrownBy(response, mayHaveRunBefore && mayLast);
+        }
+        if (mayHaveRun && repeat === undefined) throw failure("unreachable");
+        // A member may pass every probe and still fail this request. The next step reports the scope's end.
+        if (hasFailedHere) {
+          const pauseMs = backoffMs(rounds++, this.#random);
+          await scope.run(({ signal }) => pauseAtMost(this.#clock, pauseMs, signal)).catch(
+            () => {},
+          );
+        }
+      }
+    } finally {
+      if (isDrained(request)) this.#undrained--;
+      scope.dispose();
+    }
+  }
+
+  /** Waits briefly for unfinished calls. It polls, as a call such as `update` is no request between its steps. */
+  async drain(isBusy: () => boolean): Promise<void> {
+    const untilMs = this.#clock.now() + DRAIN_TIMEOUT_MS;
+    do await pause(this.#clock, DRAIN_INTERVAL_MS); while (
+      (this.#undrained > 0 || isBusy()) && this.#clock.now() < untilMs
+    );
+  }
+
+  close(): void {
+    this.#reconnector.close();
+  }
+}
+
+function needsPolicies({ type }: ClientRequest): boolean {
+  return type === "queue" || type === "addTask" || type === "worker";
+}
+
+/** A task's result may take any time. Reads count, as an `update` begins with one. */
+function isDrained(request: ClientRequest): boolean {
+  if (request.type === "ready") return false;
+  return request.type !== "queue" || request.call.method !== "result";
+}

@@ -1,0 +1,41 @@
+import { ANY_REPLICA } from "../../member/relay/protocol.ts";
+import type { Stores } from "../../store/caller/endpoint.ts";
+import { NO_SETTINGS, type ReadSettings, StoreOperations } from "../../store/caller/operations.ts";
+import type { DeclaredPolicy } from "../../store/caller/policy.ts";
+import { AWAIT_COMMIT, operation, type Value } from "../../store/core/operation.ts";
+import type { ClientEngine } from "./caller.ts";
+
+const asValue = (served: unknown): Value => served as Value;
+
+/** JSON has no `Infinity`, so the largest number stands for it. */
+export function sendablePolicy({ evict, maxBytes, persist }: DeclaredPolicy): DeclaredPolicy {
+  return { evict, maxBytes: maxBytes === Infinity ? Number.MAX_VALUE : maxBytes, persist };
+}
+
+/** The remote endpoint of stores. */
+export class ClientStores extends StoreOperations implements Omit<Stores, "entries"> {
+  readonly #engine: ClientEngine;
+
+  constructor(engine: ClientEngine) {
+    super(engine);
+    this.#engine = engine;
+  }
+
+  /** `nearest` is linearizable too, since the next member's replica could lack this client's writes. */
+  read(
+    _store: string,
+    partition: number,
+    key: string,
+    { from, awaitsPendingWrites, signal }: ReadSettings = NO_SETTINGS,
+  ): Promise<Value> {
+    const argument = (from === "leader" ? 0 : ANY_REPLICA) |
+      (awaitsPendingWrites ? AWAIT_COMMIT : 0);
+    const get = operation("get", key, null, argument);
+    return this.#engine.requests.run(partition, get, { signal, isOrdered: true }, asValue);
+  }
+
+  configure(...[name, evict, maxBytes, persist]: Parameters<Stores["configure"]>): void {
+    if ((evict ?? maxBytes ?? persist) === undefined) return;
+    this.#engine.policies.declareStore(name, sendablePolicy({ evict, maxBytes, persist }));
+  }
+}

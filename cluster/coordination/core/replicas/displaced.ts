@@ -1,0 +1,86 @@
+/**
+ * Displaced replicas. A member that starts without its directory replaces its former self, whose
+ * disk may have a partition's only data. That partition then waits for the directory or for
+ * `remove()`, as it would for a member that is down.
+ *
+ * @module
+ */
+import { listed } from "../../../../kit/pure/words.ts";
+import { hasFeature } from "../features.ts";
+import {
+  incarnationOf,
+  type MemberId,
+  memberOf,
+  type MemberRecord,
+  nameOf,
+  type PartitionRecord,
+  type Profile,
+  type State,
+} from "../state.ts";
+
+/** The first incarnation that used a member's directory. */
+export function originOf({ id, origin }: Pick<MemberRecord, "id" | "origin">): number {
+  return origin ?? incarnationOf(id);
+}
+
+/** Whether a partition may have data that only this member's directory can bring back. */
+export function dependsOn(state: State, record: PartitionRecord, holder: MemberRecord): boolean {
+  const { hasData, storeGeneration, persistedGeneration, recovering, inSync } = record;
+  const isOnDisk = holder.disk !== undefined && persistedGeneration === undefined &&
+    (storeGeneration !== undefined || (holder.durable && hasData === true));
+  const isLive = (id: MemberId) => id !== holder.id && memberOf(state, id)?.session !== undefined;
+  return isOnDisk && inSync.some(({ member }) => member === holder.id) &&
+    (recovering === true || !inSync.some(({ member }) => isLive(member)));
+}
+
+/** The live members that share an in-sync set with a member that has a disk. */
+export function liveHoldersBeside(
+  state: State,
+  { id, disk }: MemberRecord,
+): readonly MemberRecord[] {
+  if (disk === undefined) return [];
+  const sets = state.partitions.filter(({ hasData, inSync }) =>
+    hasData && inSync.some(({ member }) => member === id)
+  );
+  const ids = new Set(sets.flatMap(({ inSync }) => inSync.map(({ member }) => member)));
+  return state.members.filter((one) => ids.has(one.id) && one.session !== undefined);
+}
+
+/** The ids under which the displaced replicas of a member's name were assigned. */
+export function displacedIds({ partitions }: State, name: string): readonly MemberId[] {
+  const ids = partitions.flatMap(({ displaced = [] }) => displaced.map(({ member }) => member));
+  return [...new Set(ids)].filter((id) => nameOf(id) === name);
+}
+
+/** Cause and remedy, if a new incarnation must not replace a member that is down. */
+export function replacementObstacle(
+  state: State,
+  holder: MemberRecord,
+  profile: Pick<Profile, "disk" | "persists" | "origin">,
+): string | undefined {
+  if (profile.origin === originOf(holder)) return undefined;
+  const needed = state.partitions.filter((record) => dependsOn(state, record, holder));
+  if (needed.length === 0) return undefined;
+  const cause = `some partitions are only in the directory of ${holder.name}`;
+  // Persistence is permanent, and would then refuse this member's earlier configuration.
+  if (profile.persists && profile.disk === undefined && state.persistence === undefined) {
+    return `${cause}: start it with 'dir' again, and drain it to another member before you switch to 'persist'. ` +
+      "If that directory is lost, start without 'persist' and call remove()";
+  }
+  // Without a record of displaced replicas, the last in-sync one must stay listed.
+  if (hasFeature(state, "displacedReplicas") || needed.every(({ inSync }) => inSync.length > 1)) {
+    return undefined;
+  }
+  return `${cause}: start it with that directory. If that is lost, start a member of another name, ` +
+    `and call remove("${holder.name}") there to give up that data`;
+}
+
+/** Cause and both remedies, if partitions wait for displaced replicas. */
+export function describeDisplaced({ partitions }: State): string | undefined {
+  const waiting = partitions.filter(({ displaced }) => displaced !== undefined);
+  if (waiting.length === 0) return undefined;
+  const names = waiting.flatMap(({ displaced }) => displaced!.map(({ member }) => nameOf(member)));
+  return `the data of ${waiting.length} of ${partitions.length} partitions is in the former directories of ${
+    listed([...new Set(names)].map((name) => `"${name}"`).sort(), ", ")
+  }, which started without them: restart each with its directory, or remove each to give up that data`;
+}

@@ -1,0 +1,344 @@
+/**
+ * Connects the {@link Bootstrap} state machine to the clock and the network.
+ *
+ * @module
+ */
+import { ClusterError } from "../errors.ts";
+import { type Candidate, Candidates } from "../seeds/candidates.ts";
+import type { OtherStrategies } from "../seeds/other_strategies.ts";
+import { Rejections, SECRET_GRACE_MS } from "../seeds/rejections.ts";
+import { SeedList, type SeedListOptions } from "../seeds/seed_list.ts";
+import { SeedWatch } from "../seeds/seed_watch.ts";
+import type { JsonRpc } from "../../../transport/rpc/json/json_rpc.ts";
+import { Bootstrap } from "../core/bootstrap/bootstrap.ts";
+import type { BootstrapInput, LocalStatus } from "../core/bootstrap/contract.ts";
+import { belongsTo, type Hello, readHello } from "../core/bootstrap/hello.ts";
+import { hasClosed } from "../core/bootstrap/kept_votes.ts";
+import type { MemberId, MemberRecord } from "../core/state.ts";
+import type { PeerResponse } from "../controller/messages.ts";
+import { type Transport, UnreachableError } from "../../../transport/transport.ts";
+import { SecretError } from "../../../transport/rpc/secret.ts";
+import { textOf } from "./bootstrap_status.ts";
+import { runStep } from "../../../kit/faults.ts";
+
+/** Options of {@link BootstrapDriver}. */
+export interface BootstrapDriverOptions extends Omit<SeedListOptions, "listed"> {
+  readonly clusterName: string;
+  readonly dir?: string | undefined;
+  /** For {@link SeedWatch}. */
+  readonly watching: Transport;
+  /** When the quorum counts as lost unless a leader responds. */
+  readonly quorumExpiresMs: () => number;
+  readonly rpc: JsonRpc;
+  readonly otherStrategies: OtherStrategies;
+  readonly own: () => LocalStatus["hello"];
+  readonly members: () => readonly MemberRecord[];
+  readonly join: (cluster: string, addrs: readonly string[]) => void;
+  /** Returns why the hello must be ignored, if it must. */
+  readonly observeHello: (hello: Hello) => string | undefined;
+  /** Called with the members of a lost cluster that are proved gone. */
+  readonly bootstrap: (gone: readonly MemberId[]) => void;
+  readonly advanceIncarnation: (incarnation: number) => void;
+  readonly evicted: (cluster: string) => void;
+  /** Cause and remedy if this member waits for its cluster's successor, and so not for a majority. */
+  readonly retired: () => string | undefined;
+  /** Called with the address of a member that is in contact with this cluster's leader. */
+  readonly hint: (addr: string) => void;
+  /** Called when the only responses so far have another secret, cluster name or strategy. */
+  readonly denied: (error: ClusterError) => void;
+}
+
+const HELLO_TIMEOUT_MS = 2_000;
+/** Delay and interval of warnings about a blocked start. */
+const WARN_AFTER_MS = 2_000;
+const WARN_INTERVAL_MS = 30_000;
+/** How many members probe the seeds that are not members. */
+const MAX_PROBERS = 10;
+
+/** Probes until stopped: to find a cluster, and then so that later members find it. */
+export class BootstrapDriver {
+  readonly #options: BootstrapDriverOptions;
+  readonly #bootstrap: Bootstrap;
+  /** Names of members that responded at an address other than their advertised one. */
+  readonly #aliases = new Map<string, string>();
+  #cancel: () => void = () => {};
+  readonly #foreign = new Set<string>();
+  readonly #rejections = new Rejections();
+  readonly #list: SeedList;
+  readonly #watch: SeedWatch;
+  readonly #candidates: Candidates;
+  #seeds: readonly string[] = [];
+  #running = false;
+  /** Whether the last round sent any probe. */
+  #probed = false;
+  /** Rounds pause while there is a leader and no address to probe. */
+  #idle = false;
+  /** Whether any other process has responded. */
+  #answered = false;
+  #nextWarningMs: number;
+  /** Set by the first refusal of the secret, or the first seed of another strategy. */
+  #cancelGrace: (() => void) | undefined;
+
+  constructor(options: BootstrapDriverOptions) {
+    this.#options = options;
+    this.#candidates = new Candidates(options.seeds);
+    this.#watch = new SeedWatch(
+      options.watching,
+      () => runStep(() => this.changed(), options.fail),
+    );
+    this.#list = new SeedList({
+      ...options,
+      listed: (seeds) => {
+        this.#seeds = seeds.addrs;
+        this.#candidates.setListed(seeds.addrs);
+        this.#feed({ type: "seeds", ...seeds });
+        this.changed();
+      },
+    });
+    const now = options.clock.now();
+    this.#bootstrap = new Bootstrap(this.#own(), now);
+    this.#nextWarningMs = now + WARN_AFTER_MS;
+  }
+
+  /** What this member waits for, one line each. */
+  get waiting(): readonly string[] {
+    if (this.#options.hasQuorum()) return [];
+    const retired = this.#options.retired();
+    if (retired !== undefined) return [retired];
+    const { messages } = this.#rejections;
+    const { waiting } = this.#bootstrap;
+    const members = this.#options.members();
+    // A new process knows only the voters that its peers name.
+    const live = members.length > 0
+      ? members.flatMap(({ addr, session }) => session === undefined ? [] : addr)
+      : this.answering.flatMap(({ cluster }) => cluster?.voters ?? []).map(([, addr]) => addr);
+    const isSlow = (addr: string) => live.includes(addr) && !this.#bootstrap.hasRefused(addr);
+    const closed = members.filter(hasClosed).map(({ id }) => id);
+    // While a cluster may still have a majority, nobody is about to bootstrap.
+    const mayElect = waiting.some(({ type }) => type === "noMajority");
+    return waiting.filter(({ type }) => type !== "first" || !mayElect)
+      .map((reason) => textOf(reason, this.#options, messages, isSlow, closed));
+  }
+
+  /** Recent responses. */
+  get answering(): readonly Hello[] {
+    return this.#bootstrap.responses(-Infinity);
+  }
+
+  /** The members that `recover()` would continue without. */
+  get givenUp(): readonly MemberId[] {
+    const now = this.#options.clock.now();
+    return [...this.#bootstrap.absentVoters(now), ...this.#bootstrap.provedGone(now)];
+  }
+
+  get candidates(): readonly Candidate[] {
+    return this.#candidates.list(this.#options.clock.now());
+  }
+
+  refreshCandidates(): Promise<void> {
+    return this.#list.refresh();
+  }
+
+  start(): void {
+    this.#running = true;
+    this.#list.start();
+    this.#tick();
+  }
+
+  /** Resumes probing, since there may be a new target. */
+  changed(): void {
+    this.#candidates.setMembers(this.#options.members());
+    if (!this.#idle || !this.#running) return;
+    const { clock } = this.#options;
+    this.#idle = false;
+    this.#cancel();
+    this.#cancel = clock.setTimer(
+      Math.max(0, this.#bootstrap.deadline - clock.now()),
+      () => this.#tick(),
+    );
+  }
+
+  /** Announces a local change immediately. */
+  wake(): void {
+    this.#cancel();
+    this.#feed({ type: "wake" });
+    this.#tick();
+  }
+
+  stop(): void {
+    this.#running = false;
+    this.#list.stop();
+    this.#cancelGrace?.();
+    this.#cancel();
+  }
+
+  /** Handles a probe. @returns The response, or `undefined` if it is malformed or too early. */
+  handleHello(value: unknown): Hello | undefined {
+    const hello = readHello(value);
+    // Before the start, the persisted identity is not loaded yet.
+    if (hello === undefined || !this.#running) return undefined;
+    const isOurs = hello.clusterName === this.#options.clusterName;
+    if (isOurs && this.#options.observeHello(hello) === undefined) {
+      this.#feed({ type: "hello", hello });
+    }
+    if (isOurs && hello.cluster === undefined && hello.addr !== this.#options.addr) {
+      this.#candidates.addHello(hello.addr, this.#options.clock.now());
+    }
+    return this.#bootstrap.hello(this.#options.clock.now());
+  }
+
+  #own(): LocalStatus {
+    const hello = this.#options.own();
+    const members = this.#options.members();
+    const live = members.filter(({ session }) => session !== undefined);
+    const names = new Set(live.map(({ name }) => name));
+    const aliases = [...this.#aliases].flatMap(([addr, name]) => names.has(name) ? addr : []);
+    for (const addr of aliases) this.#candidates.exclude(addr);
+    const addrs = [...live.map(({ addr }) => addr), ...aliases];
+    return {
+      hello,
+      memberAddrs: new Set(
+        this.#isSeed(hello.name) ? addrs : addrs.filter((addr) => this.#watch.has(addr)),
+      ),
+      members: members.map(({ id, addr }) => [id, addr]),
+      downAddrs: members.flatMap(({ session, disk, addr }) => disk && !session ? addr : []),
+      probesSeeds: live.findIndex(({ name }) => name === hello.name) < MAX_PROBERS,
+    };
+  }
+
+  /** A seed need not watch the others, since they probe it before they bootstrap. */
+  #isSeed(name: string): boolean {
+    return this.#seeds.some((addr) =>
+      addr === this.#options.addr || this.#aliases.get(addr) === name
+    );
+  }
+
+  #tick(): void {
+    if (!this.#running) return;
+    const { clock } = this.#options;
+    const { deadline } = this.#bootstrap;
+    this.#cancel();
+    this.#probed = false;
+    this.#feed({ type: "timeout" });
+    this.#warnIfBlocked();
+    this.#idle = !this.#probed && this.#options.hasQuorum();
+    const dueMs = this.#idle && clock.now() >= deadline
+      ? this.#options.quorumExpiresMs()
+      : this.#bootstrap.deadline;
+    this.#cancel = clock.setTimer(Math.max(1, dueMs - clock.now()), () => this.#tick());
+  }
+
+  #feed(input: BootstrapInput): void {
+    const now = this.#options.clock.now();
+    this.#bootstrap.step({ type: "own", own: this.#own() }, now);
+    for (const effect of this.#bootstrap.step(input, now)) {
+      switch (effect.type) {
+        case "ask":
+          this.#probed = true;
+          for (const addr of effect.addrs) {
+            this.#probe(effect.round, addr).catch(this.#options.fail);
+          }
+          break;
+        case "join":
+          this.#options.join(effect.cluster, effect.addrs);
+          break;
+        case "bootstrap":
+          this.#options.bootstrap(this.#bootstrap.provedGone(now));
+          break;
+        case "outlive":
+          this.#options.advanceIncarnation(effect.incarnation);
+          break;
+        case "out":
+          this.#options.evicted(effect.cluster);
+          break;
+      }
+    }
+  }
+
+  async #probe(round: number, addr: string): Promise<void> {
+    const { rpc, clock, clusterName, otherStrategies } = this.#options;
+    const request = { type: "hello", hello: this.#bootstrap.hello(clock.now()) };
+    try {
+      const response = await rpc.request(addr, request, {
+        timeoutMs: HELLO_TIMEOUT_MS,
+        awaitsRefusal: true,
+      }) as PeerResponse;
+      this.#rejections.record(addr);
+      const hello = response.type === "hello" ? readHello(response.hello) : undefined;
+      if (!this.#running) return;
+      if (hello?.clusterName !== clusterName || hello.cluster) this.#candidates.exclude(addr);
+      if (hello?.clusterName !== clusterName) {
+        if (hello !== undefined) this.#foreignAt(addr, hello.clusterName);
+        const why = hello === undefined
+          ? "another program answers there"
+          : `it belongs to the cluster '${hello.clusterName}', not to '${clusterName}'`;
+        return this.#feed({ type: "failed", round, addr, refused: false, why });
+      }
+      const { cluster, processId, name } = this.#options.own();
+      this.#answered ||= hello.processId !== processId;
+      const why = this.#options.observeHello(hello);
+      if (why !== undefined) {
+        return this.#feed({ type: "failed", round, addr, refused: false, why });
+      }
+      if (hello.addr !== addr) this.#aliases.set(addr, hello.name);
+      if (hello.cluster?.hasLeader && hello.cluster.id === cluster?.id) {
+        this.#options.hint(addr);
+        if (cluster.hasLeader && !this.#isSeed(name)) this.#watch.add(addr);
+      }
+      this.#feed({ type: "answer", round, addr, hello });
+    } catch (error) {
+      const mismatch = await otherStrategies.examine(addr, error);
+      if (!this.#running) return;
+      this.#watch.delete(addr);
+      if (this.#rejections.record(addr, error)) {
+        // The last warning may have advised to start this seed.
+        this.#nextWarningMs = Math.min(this.#nextWarningMs, clock.now() + WARN_AFTER_MS);
+      }
+      // A port that another strategy holds is as good as closed.
+      const refused = mismatch !== undefined ||
+        (error instanceof UnreachableError && error.refused === true);
+      const why = error instanceof SecretError ? error.message : mismatch;
+      this.#feed({ type: "failed", round, addr, refused, ...(why !== undefined && { why }) });
+      if (error instanceof SecretError) {
+        this.#denyUnlessAnswered(() => new ClusterError("otherSecret", error.message));
+      } else if (mismatch !== undefined && belongsTo(this.#options.own()) === undefined) {
+        this.#denyUnlessAnswered(() => otherStrategies.refusal);
+      }
+    }
+  }
+
+  #denyUnlessAnswered(refusal: () => ClusterError | undefined): void {
+    if (this.#answered) return;
+    this.#cancelGrace ??= this.#options.clock.setTimer(SECRET_GRACE_MS, () => {
+      this.#cancelGrace = undefined;
+      const error = this.#answered ? undefined : refusal();
+      if (error !== undefined) this.#options.denied(error);
+    });
+  }
+
+  /** Gives up a start when all other seeds belong to a cluster of another name. */
+  #foreignAt(addr: string, other: string): void {
+    const { seeds, clusterName, denied, addr: own } = this.#options;
+    if (!seeds.includes(addr) || this.#answered) return;
+    this.#foreign.add(addr);
+    if (!seeds.every((seed) => seed === own || this.#foreign.has(seed))) return;
+    denied(
+      new ClusterError(
+        "otherSettings",
+        `Cannot join as the settings must be the cluster's: ${addr} belongs to '${other}', and 'clusterName' is '${clusterName}'`,
+      ),
+    );
+  }
+
+  /** Periodically logs what blocks the start. */
+  #warnIfBlocked(): void {
+    const { clock, logger } = this.#options;
+    const now = clock.now();
+    const { waiting } = this;
+    if (waiting.length === 0) this.#nextWarningMs = now + WARN_AFTER_MS;
+    else if (now >= this.#nextWarningMs) {
+      this.#nextWarningMs = now + WARN_INTERVAL_MS;
+      for (const line of waiting) logger.warn(line);
+    }
+  }
+}

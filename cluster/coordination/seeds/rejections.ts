@@ -1,0 +1,27 @@
+import { trimOldest } from "../../../kit/pure/trim_oldest.ts";
+import { UnreachableError } from "../../../transport/transport.ts";
+
+const MAX_ADDRESSES = 64;
+
+/** After a seed has refused a starting member's secret, another has this long to accept it. The first may be the misconfigured one. */
+export const SECRET_GRACE_MS = 5_000;
+
+/** Addresses whose server runs, but responds with an HTTP error instead of opening a stream. */
+export class Rejections {
+  readonly #messages = new Map<string, string>();
+
+  /** Records the outcome of a dial. Without an HTTP status in `error`, it forgets the address. @returns Whether the address has a new status. */
+  record(addr: string, error?: unknown): boolean {
+    const before = this.#messages.get(addr);
+    if (error instanceof UnreachableError && error.status !== undefined) {
+      this.#messages.set(addr, error.message);
+      trimOldest(this.#messages, MAX_ADDRESSES);
+    } else this.#messages.delete(addr);
+    return this.#messages.has(addr) && this.#messages.get(addr) !== before;
+  }
+
+  /** The status code and its remedy, by address. */
+  get messages(): ReadonlyMap<string, string> {
+    return this.#messages;
+  }
+}

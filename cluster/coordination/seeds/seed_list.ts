@@ -1,0 +1,194 @@
+/**
+ * Candidate peer addresses: periodically resolved seeds and discovery results.
+ *
+ * @module
+ */
+import type { Faults } from "../../../kit/faults.ts";
+import { guardedAbortController } from "../../../kit/guard.ts";
+import { hostname } from "node:os";
+import type { DiscoverOptions, Discovery, DiscoveryFailure } from "../../../discovery/discovery.ts";
+import { abortable } from "@std/async";
+import type { Clock } from "../../../kit/clock.ts";
+import { hostPort, parseIp, splitHostPort } from "../../../kit/pure/ip.ts";
+import type { Logger } from "../../../kit/logger.ts";
+import type { Seeds } from "../core/bootstrap/contract.ts";
+import { loadModule } from "../../../kit/load_module.ts";
+
+/** A source that lists only some members, so that absence from it never proves that one is gone. */
+export interface SupplementaryDiscovery extends Discovery {
+  readonly isSupplementary: true;
+}
+
+/** Options of {@link SeedList}. */
+export interface SeedListOptions {
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly fail: Faults["fail"];
+  /** The local member's address. */
+  readonly addr: string;
+  readonly seeds: readonly string[];
+  readonly discovery?: Discovery | undefined;
+  readonly minClusterSize?: number | undefined;
+  /** Finds all `ip:port` of a `name:port`. @default {the system's resolver} */
+  readonly resolve?: (seed: string, options: DiscoverOptions) => Promise<readonly string[]>;
+  /** Whether this member has a quorum, in which case it refreshes less often. */
+  readonly hasQuorum: () => boolean;
+  readonly listed: (seeds: Seeds) => void;
+}
+
+/** Refresh intervals without and with a quorum. */
+const SEARCHING_MS = 500;
+const WORKING_MS = 2_000;
+const TIMEOUT_MS = 10_000;
+
+/** Refreshes the seed list, if it can change. */
+export class SeedList {
+  readonly #options: SeedListOptions;
+  /** Each source's last result, which is kept when the source fails. */
+  readonly #resolved = new Map<string, readonly string[]>();
+  #discovered: readonly string[] | undefined;
+  /** Names that have resolved to several members. */
+  readonly #many = new Set<string>();
+  #failing = new Set<string>();
+  #stopped = false;
+  #listing: Promise<void> | undefined;
+  #cancel: () => void = () => {};
+
+  constructor(options: SeedListOptions) {
+    this.#options = options;
+  }
+
+  /** Publishes the first list synchronously. */
+  start(): void {
+    this.#options.listed(this.#seeds());
+    void this.refresh();
+  }
+
+  /** Queries the sources now, unless a query is in progress. */
+  async refresh(): Promise<void> {
+    const { seeds, discovery } = this.#options;
+    const canChange = discovery !== undefined || seeds.some((seed) => this.#isName(seed));
+    if (this.#stopped || !canChange) return;
+    if (this.#listing === undefined) this.#cancel();
+    await (this.#listing ??= this.#list()).catch(this.#options.fail);
+  }
+
+  stop(): void {
+    this.#stopped = true;
+    this.#cancel();
+  }
+
+  async #list(): Promise<void> {
+    const { clock, logger, seeds, discovery, addr, hasQuorum, listed, resolve = bySystem } =
+      this.#options;
+    const abort = guardedAbortController((error) =>
+      logger.error("an abort listener failed", { error })
+    );
+    const { signal } = abort;
+    const cancel = clock.setTimer(
+      TIMEOUT_MS,
+      () => abort.abort(new Error(`No answer within ${TIMEOUT_MS} ms`)),
+    );
+    this.#cancel = () => abort.abort();
+    const failing = new Set<string>();
+    const onFailure = ({ source, error }: DiscoveryFailure) => {
+      const isChange = !this.#failing.has(source) && !failing.has(source) && !this.#stopped;
+      if (isChange) logger.warn("could not look for members; trying again", { source, error });
+      failing.add(source);
+    };
+    const ask = (source: string, act: () => Promise<unknown>) =>
+      abortable(act(), signal).catch((error) => onFailure({ source, error }));
+    await Promise.all([
+      ...seeds.filter((seed) => this.#isName(seed)).map((seed) =>
+        ask(seed, async () => this.#note(seed, await resolve(seed, { signal })))
+      ),
+      discovery && ask(discovery.source, async () => {
+        const found = await withPort(discovery, addr).discover({ signal, onFailure });
+        this.#discovered = found;
+      }),
+    ]);
+    cancel();
+    this.#listing = undefined;
+    if (this.#stopped) return;
+    this.#failing = failing;
+    this.#cancel = clock.setTimer(
+      hasQuorum() ? WORKING_MS : SEARCHING_MS,
+      () => void this.refresh(),
+    );
+    listed(this.#seeds());
+  }
+
+  #note(seed: string, all: readonly string[]): void {
+    const { addr, seeds } = this.#options;
+    // One machine may have an address of each family.
+    const alike = all.filter((one) => one.startsWith("[") === addr.startsWith("["));
+    const addrs = alike.length > 0 ? alike : all;
+    if (addrs.length > 0) this.#resolved.set(seed, addrs);
+    const isFirstOfMany = seeds.length === 1 && addrs[0] === addr && !isOwnName(seed);
+    if (addrs.length > 1 || isFirstOfMany) this.#many.add(seed);
+  }
+
+  #seeds(): Seeds {
+    const { seeds, discovery } = this.#options;
+    // A single member's name stays unresolved, to match its certificate.
+    const addrs = seeds.flatMap((seed) => this.#many.has(seed) ? this.#resolved.get(seed)! : seed);
+    return {
+      addrs: [...new Set([...addrs, ...this.#discovered ?? []])],
+      partial: discovery !== undefined || this.#many.size > 0,
+      incomplete: this.#failing.size > 0 ||
+        (discovery !== undefined && "isSupplementary" in discovery),
+      obstacle: this.#obstacle(),
+    };
+  }
+
+  #obstacle(): string | undefined {
+    const { seeds, discovery, minClusterSize } = this.#options;
+    const unknown = seeds.find((seed) => this.#isName(seed) && !this.#resolved.has(seed));
+    if (unknown !== undefined) {
+      return `cannot resolve ${unknown}. In Kubernetes: a headless Service with publishNotReadyAddresses, or discovery`;
+    }
+    if (discovery !== undefined && this.#discovered === undefined) {
+      return `waits for the first answer of ${discovery.source}`;
+    }
+    const [many] = this.#many;
+    return many === undefined || minClusterSize !== undefined
+      ? undefined
+      : `${many} may stand for several members: set minClusterSize to how many start together, 1 for one`;
+  }
+
+  #isName(seed: string): boolean {
+    const host = splitHostPort(seed)?.host ?? "";
+    return seed !== this.#options.addr && host !== "localhost" && parseIp(host) === undefined;
+  }
+}
+
+async function bySystem(seed: string, options: DiscoverOptions): Promise<readonly string[]> {
+  const { resolveAll } = await loadModule(
+    "discovery/resolve_all",
+    () => import("../../../discovery/resolve_all.ts"),
+  );
+  return await resolveAll([seed], options);
+}
+
+function isOwnName(seed: string): boolean {
+  const label = (name: string) => name.toLowerCase().split(/[.:]/, 1)[0];
+  try {
+    return label(seed) === label(hostname());
+  } catch {
+    return false; // Deno without the permission
+  }
+}
+
+/** Gives discovered addresses without a port this member's port. */
+export function withPort(discovery: Discovery, own: string): Discovery {
+  return {
+    source: discovery.source,
+    discover: async (options) =>
+      (await discovery.discover(options)).map((addr) => {
+        const split = splitHostPort(addr);
+        return split === undefined || split.port !== undefined
+          ? addr
+          : hostPort(split.host, splitHostPort(own)!.port!);
+      }),
+  };
+}

@@ -1,0 +1,238 @@
+/**
+ * What a partition's leader does for a backup or a restore, and how a member asks it to.
+ *
+ * @module
+ */
+import { abortable } from "@std/async";
+import { APPLIED } from "../../coordination/applied.ts";
+import { memberOf } from "../../coordination/core/state.ts";
+import { ClusterError } from "../../coordination/errors.ts";
+import { StoppedError } from "../../../kit/stopped_error.ts";
+import { pause, within } from "../../../kit/scheduling/clock_waits.ts";
+import type { StoreContext } from "../../store/caller/member.ts";
+import type { Write } from "../../store/core/change.ts";
+import { storeNamespace } from "../../store/core/keys.ts";
+import type { PointInTime } from "../../store/core/point_in_time.ts";
+import type { PartitionLeader } from "../../store/server/partition_leader.ts";
+import type { Table } from "../../store/table/table.ts";
+import { jsonMethod } from "../../../transport/rpc/method.ts";
+import { BATCH_BYTES } from "./batches.ts";
+import type { BackupEntry } from "./format.ts";
+import { isJob, isUserData, mergedJob } from "./keys.ts";
+import { EMPTY_PAGE, PAGE_BYTES, type PageContent, pagesOf } from "./pages.ts";
+
+/** After a failure the snapshot starts again, with page 0. */
+export interface Page extends PageContent {
+  readonly snapshot: string;
+  readonly index: number;
+}
+
+/** Each request with its response. `restore` is the id in the state's marker. */
+interface Calls {
+  read: [{ readonly after?: Pick<Page, "snapshot" | "index"> | undefined }, Page];
+  hasData: [{ readonly restore: string | undefined }, boolean];
+  /** From protocol level 3. Responds with some of the namespaces whose user data is not evictable. */
+  occupied: [{ readonly restore: string | undefined }, readonly string[]];
+  /** With `probe` and no entries, it responds `loaded` if that key is. Releases up to 0.5.0 never do. */
+  load: [
+    { readonly restore: string; readonly entries: readonly BackupEntry[]; readonly probe?: string },
+    "done" | "full" | "loaded",
+  ];
+  /** Responds whether the partition is empty now. */
+  clear: [{ readonly restore: string }, boolean];
+}
+
+type LeaderRequest = {
+  [T in keyof Calls]: { readonly type: T; readonly partition: number } & Calls[T][0];
+}[keyof Calls];
+
+/** `null` means retry, perhaps at another member. */
+const BACKUP = jsonMethod<LeaderRequest, unknown>("backup", "bulk");
+const MAX_NAMESPACES = 64;
+const MAX_SNAPSHOTS = 8;
+const SNAPSHOT_IDLE_MS = 10_000;
+const TIMEOUT_MS = 90_000;
+const RETRY_MS = 50;
+
+interface Snapshot {
+  readonly leader: PartitionLeader;
+  readonly view: PointInTime;
+  readonly pages: Iterator<PageContent, undefined>;
+  index: number;
+  cancelTimeout: () => void;
+}
+
+/** One member's side of both. */
+export class LeaderService {
+  readonly #context: StoreContext;
+  readonly #snapshots = new Map<string, Snapshot>();
+  #isClosed = false;
+
+  constructor(context: StoreContext) {
+    this.#context = context;
+    context.rpc.respond(BACKUP, (request) => this.#handle(request));
+    context.rpc.respond(APPLIED, async (version) => {
+      await context.until((state) => state.version >= version, "wait for a restore");
+      return null;
+    });
+  }
+
+  /** Waits until the reachable members have this member's state. */
+  async spreadState(): Promise<void> {
+    const { state: { members, version }, local, rpc } = this.#context;
+    const others = members.filter(({ id, session }) =>
+      session !== undefined && id !== local.member
+    );
+    await Promise.allSettled(others.map(({ addr }) => rpc.request(addr, APPLIED, version)));
+  }
+
+  /** Calls a partition's leader, wherever that is by now. @throws {ClusterError} `noLeader`. */
+  async call<T extends keyof Calls>(
+    type: T,
+    partition: number,
+    body: Calls[T][0],
+    signal?: AbortSignal,
+  ): Promise<Calls[T][1]> {
+    const { clock, rpc, local } = this.#context;
+    const request = { type, partition, ...body } as LeaderRequest;
+    for (const untilMs = clock.now() + TIMEOUT_MS; clock.now() < untilMs;) {
+      signal?.throwIfAborted();
+      if (this.#isClosed) throw new StoppedError("back up or restore");
+      const { state } = this.#context;
+      const leader = memberOf(state, state.partitions[partition]!.leader?.member ?? "");
+      const sent = leader?.id === local.member
+        ? within(clock, local.timing.requestMs, this.#handle(request))
+        : leader && rpc.request(leader.addr, BACKUP, request).catch(() => null);
+      const response = await (signal && sent ? abortable(sent, signal) : sent) ??
+        null;
+      if (response !== null) {
+        // Local calls need no I/O, and must not keep the member from renewing its lease.
+        await new Promise<void>((resolve) => this.#context.defer(resolve));
+        return response as Calls[T][1];
+      }
+      await pause(clock, RETRY_MS);
+      if ("restore" in body && this.#context.state.restore?.id !== body.restore) {
+        throw new ClusterError(
+          "restoring",
+          "Cannot restore as another call has cancelled or replaced it",
+        );
+      }
+      if (await this.#isLoaded(request, signal)) return "done" as Calls[T][1];
+    }
+    throw new ClusterError(
+      "noLeader",
+      `Cannot back up or restore partition ${partition} as no leader served it for 90 s: see cluster.health, and raise leaseMs if large entries block the event loop`,
+    );
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    for (const id of this.#snapshots.keys()) this.#endSnapshot(id);
+  }
+
+  /** A large entry can outlast its request's timeout or its leader's lease, and would again with each retry. */
+  async #isLoaded(request: LeaderRequest, signal: AbortSignal | undefined): Promise<boolean> {
+    if (request.type !== "load" || request.entries.length !== 1) return false;
+    const { partition, restore, entries } = request;
+    const [key, text] = entries[0]!;
+    // The target may have its own state of a job.
+    if (text.length <= BATCH_BYTES || isJob(key)) return false;
+    const probe = { restore, entries: [], probe: key };
+    return await this.call("load", partition, probe, signal) === "loaded";
+  }
+
+  async #handle(request: LeaderRequest): Promise<unknown> {
+    const { data, leaderships } = this.#context;
+    const { partition } = request;
+    const epoch = leaderships.epochOf(partition);
+    const isCurrent = () =>
+      this.#context.state.restore?.id === (request.type === "read" ? undefined : request.restore);
+    if (epoch === undefined || !isCurrent()) return null;
+    if (request.type !== "load" && !data.hasData(partition)) {
+      if (request.type === "occupied") return [];
+      if (request.type !== "read") return request.type === "clear";
+      return { ...EMPTY_PAGE, snapshot: "", index: 0, isLast: true } satisfies Page;
+    }
+    const leader = await data.settledLeader(partition, epoch);
+    if (leader === undefined || !isCurrent() || this.#isClosed) return null;
+    switch (request.type) {
+      case "read":
+        return this.#read(leader, request.after);
+      case "hasData":
+        return leader.replica.entries.tables.values().some(hasUserData);
+      case "occupied": {
+        const { stores = [] } = this.#context.state;
+        const caches = new Set(
+          stores.flatMap(({ name, evict }) => evict ? storeNamespace(name) : []),
+        );
+        return leader.replica.entries.tables.values().filter(hasUserData).map(({ prefix }) =>
+          prefix
+        )
+          .filter((namespace) => !caches.has(namespace)).take(MAX_NAMESPACES).toArray();
+      }
+      case "load":
+        if (request.probe !== undefined) {
+          if (!await leader.settled()) return null;
+          const slot = leader.replica.entries.tableOf(request.probe)?.find(request.probe) ?? -1;
+          return slot < 0 ? "done" : "loaded";
+        }
+        return await append(
+          leader,
+          request.entries.map((entry) => {
+            const own = isJob(entry[0]) ? leader.get(entry[0]) : undefined;
+            return own === undefined ? entry : [entry[0], mergedJob(entry[1], own)];
+          }),
+        );
+      case "clear": {
+        const deletions = deletionsOf(leader);
+        return deletions.length === 0 || (await append(leader, deletions) && false);
+      }
+    }
+  }
+
+  #read(leader: PartitionLeader, after: Calls["read"][0]["after"]): Page | null {
+    const { requests, clock } = this.#context;
+    let id = after?.snapshot ?? "";
+    let snapshot = this.#snapshots.get(id);
+    // Within an epoch the view outlasts a lapse of the lease, which reading a large entry can cause.
+    const isOpen = snapshot?.leader.replica === leader.replica &&
+      snapshot.leader.epoch === leader.epoch;
+    if (snapshot === undefined || !isOpen || snapshot.index !== after!.index) {
+      this.#endSnapshot(id);
+      if (this.#snapshots.size >= MAX_SNAPSHOTS) return null;
+      const view = leader.replica.entries.openView();
+      snapshot = { leader, view, pages: pagesOf(view), index: -1, cancelTimeout() {} };
+      this.#snapshots.set(id = requests.uniqueName(), snapshot);
+    }
+    const page = { ...snapshot.pages.next().value!, snapshot: id, index: ++snapshot.index };
+    snapshot.cancelTimeout();
+    if (page.isLast) this.#endSnapshot(id);
+    else snapshot.cancelTimeout = clock.setTimer(SNAPSHOT_IDLE_MS, () => this.#endSnapshot(id));
+    return page;
+  }
+
+  #endSnapshot(id: string): void {
+    const snapshot = this.#snapshots.get(id);
+    snapshot?.cancelTimeout();
+    snapshot?.leader.replica.entries.closeView(snapshot.view);
+    this.#snapshots.delete(id);
+  }
+}
+
+async function append(
+  leader: PartitionLeader,
+  writes: readonly Write[],
+): Promise<"done" | "full" | null> {
+  const outcome = await leader.append(writes);
+  return outcome === true ? "done" : outcome === "full" ? outcome : null;
+}
+
+function hasUserData({ prefix, size }: Table): boolean {
+  return size > 0 && isUserData(prefix);
+}
+
+/** A page of what a restore has loaded. */
+function deletionsOf({ replica: { entries } }: PartitionLeader): readonly Write[] {
+  const table = entries.tables.values().find(hasUserData);
+  return table?.scan(0, PAGE_BYTES).slots.map((slot) => [table.keyAt(slot), null]) ?? [];
+}

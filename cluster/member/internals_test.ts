@@ -1,0 +1,24 @@
+// @ts-nocheck: test code
+import { test } from "node:test";
+import { assertNotStrictEquals, assertStrictEquals, assertThrows } from "@std/assert";
+import { needs } from "../../tests/_needs.ts";
+import { internalsOf } from "./internals.ts";
+import { Cluster, memory } from "../mod.ts";
+
+test("a second copy of the accessor reaches the same internals", needs("read"), async () => {
+  const path = "./internals.ts?copy";
+  const copy = await import(path);
+  assertNotStrictEquals(copy.internalsOf, internalsOf);
+  await using cluster = await Cluster.join({ coordination: memory() });
+  assertStrictEquals(copy.internalsOf(cluster, "test"), internalsOf(cluster, "test"));
+});
+
+test("a cluster from another package version is rejected with that version's name", () => {
+  for (const release of ["99.0.0", undefined]) {
+    assertThrows(
+      () => internalsOf({ [Symbol.for("@ck/cluster/internals")]: { release } }, "test"),
+      TypeError,
+      `another version of @ck/cluster (${release ?? "an older release"})`,
+    );
+  }
+});

@@ -1,0 +1,244 @@
+/**
+ * Wires a member's components together.
+ *
+ * @module
+ */
+import { runStep } from "../../kit/faults.ts";
+import { StoppedError } from "../../kit/stopped_error.ts";
+import { Watchers } from "../../kit/watch.ts";
+import type { Command, Outcome } from "../coordination/core/commands.ts";
+import { NO_STATE, type State } from "../coordination/core/state.ts";
+import { Backups } from "./backup/backups.ts";
+import { LocalInventory } from "./monitoring/inventory/local.ts";
+import { ClientService } from "./relay/client_relay.ts";
+import { type ClusterHealth, failedHealth } from "./monitoring/health.ts";
+import { memberPacer } from "./monitoring/overload.ts";
+import { PeerMonitor } from "../coordination/peer_monitor.ts";
+import { backendOf } from "../coordination/coordination.ts";
+import { HandoffCoordinator } from "./handoff/assignments.ts";
+import { LazyHeld } from "../coordination/lazy_held.ts";
+import { type Held, Leaderships } from "../coordination/leaderships.ts";
+import { ShutdownWork } from "../coordination/shutdown_work.ts";
+import { Calls } from "../../kit/calls.ts";
+import { isPageRequest, PAGE } from "./handoff/entries.ts";
+import { createSender } from "./handoff/provider_transfer.ts";
+import type { PartitionSender } from "./handoff/sender.ts";
+import { SoleReplicas } from "./handoff/sole_replicas.ts";
+import { until } from "../../kit/scheduling/until_condition.ts";
+import type { DataContext } from "../store/partition_data.ts";
+import { DataPlane } from "../store/server/data_plane.ts";
+import type { Persistence } from "../store/server/persistence.ts";
+import type { ReplicaQuery } from "../coordination/controller/replica_query.ts";
+import { StoreClient } from "../store/caller/store_caller.ts";
+import { causeOfStall } from "../store/caller/failures.ts";
+import type { Transfer } from "../store/transfer.ts";
+import type { MemberRpc } from "../../transport/rpc/member_rpc.ts";
+import type { ResolvedOptions } from "./resolved_options.ts";
+import type { Strategy, StrategyOptions } from "../coordination/strategy.ts";
+import { isTopicRequest } from "./compat/topics.ts";
+import { Views } from "../coordination/view.ts";
+import { featureOf, permits } from "../coordination/core/levels.ts";
+import { upgradePending } from "../coordination/protocol.ts";
+import type { Endpoint } from "../coordination/engine.ts";
+import type { ApplicationThread } from "../coordination/member_context.ts";
+import type { MemberEngine } from "./runtime_context.ts";
+import { Services } from "../coordination/components.ts";
+import { memberHealth } from "./monitoring/member_health.ts";
+import type { MemberRuntimeOptions } from "./runtime_options.ts";
+import { createMemberRpc, serveModules } from "./runtime_rpc.ts";
+import { RuntimeLifecycle } from "./runtime_driver.ts";
+
+/** A running member. */
+export class MemberRuntime implements DataContext, MemberEngine {
+  readonly fail: DataContext["fail"];
+  readonly tolerate: DataContext["tolerate"];
+  failure: string | undefined;
+  readonly application: ApplicationThread | undefined;
+  readonly services: Services = new Services();
+  readonly #endpoints = new Services();
+  readonly lifecycle: RuntimeLifecycle;
+  readonly strategy: Strategy;
+  readonly monitor: PeerMonitor;
+  readonly pacer: DataContext["pacer"];
+  readonly leaderships: Leaderships;
+  readonly assignments: HandoffCoordinator;
+  readonly data: DataPlane;
+  readonly sender: PartitionSender;
+  readonly calls: Calls;
+  readonly requests: StoreClient;
+  readonly backups: Backups;
+  readonly inventory: LocalInventory;
+  readonly clients: ClientService;
+  readonly persistence: Persistence;
+  readonly unencryptedConnections: () => number;
+  readonly soleReplicas: SoleReplicas = new SoleReplicas(this);
+  readonly clock: StrategyOptions["clock"];
+  readonly wallMs: DataContext["wallMs"];
+  readonly random: DataContext["random"];
+  readonly defer: DataContext["defer"];
+  readonly logger: DataContext["logger"];
+  readonly coordination: DataContext["coordination"];
+  /** The options as they were at startup. */
+  readonly options: ResolvedOptions;
+  readonly rpc: MemberRpc;
+  readonly watchers: Watchers;
+  readonly shutdown: ShutdownWork = new ShutdownWork();
+  readonly drains: Set<(signal: AbortSignal) => unknown> = new Set();
+  readonly shutdownListeners: Set<(drainTimeoutMs: number) => void> = new Set();
+  isShutdownPending: boolean = false;
+  /** The state that is visible to the application. */
+  state: State = NO_STATE;
+  view: DataContext["view"];
+  readonly local: DataContext["local"];
+  readonly protocols: DataContext["protocols"];
+  readonly observe: (act: () => void) => void;
+
+  constructor(options: MemberRuntimeOptions) {
+    const { clock, application, faults } = options;
+    ({ fail: this.fail, tolerate: this.tolerate } = faults);
+    this.calls = new Calls(this.fail);
+    this.watchers = new Watchers((callback) => runStep(callback, this.fail));
+    this.application = application;
+    const { logger, drainTimeoutMs } = options.options;
+    this.observe = (act) => runStep(act, faults.monitoring);
+    this.clock = clock;
+    this.wallMs = options.wallMs;
+    this.random = options.random;
+    this.defer = options.defer;
+    this.logger = logger;
+    this.coordination = options.options.coordination;
+    this.options = options.options;
+    this.persistence = options.persistence;
+    this.unencryptedConnections = options.unencryptedConnections;
+    this.pacer = memberPacer(this);
+    const views = new Views(options.name);
+    this.view = views.of(NO_STATE);
+    const lifecycle = this.lifecycle = new RuntimeLifecycle(this, views, options);
+    this.strategy = this.local = options.strategy({
+      changed: (state) => runStep(() => lifecycle.changed(state), this.fail),
+      sessionChanged: () => runStep(() => lifecycle.sessionChanged(), this.fail),
+      unreachable: () => this.monitor.unreachable,
+      fullMembers: () => this.data.budget.fullMembers,
+      memoryReport: () => this.data.budget.memoryReport,
+      suspect: (member) => this.monitor.suspect(member),
+      raise: (key, text, forMs) => this.monitor.raise(key, text, forMs),
+      dataDamage: () => this.persistence.damage,
+      setAsideData: (why) => this.persistence.setAside(why),
+      hasUncompared: () => this.data.hasUncompared,
+      fault: () => application?.fault,
+      isOverloaded: () => this.pacer.hasBacklog,
+      handleRequest: (request) =>
+        this.failure !== undefined
+          ? Promise.reject(this.calls.errorOf("respond"))
+          : isTopicRequest(request)
+          ? this.rpc.handle(request.topic, request.question)
+          : isPageRequest(request)
+          ? this.sender.handle(request)
+          : this.data.report(request as ReplicaQuery),
+    });
+    this.protocols = this.strategy.protocols;
+    this.rpc = createMemberRpc(this, options);
+    this.monitor = new PeerMonitor(this, {
+      probes: backendOf(this.coordination)!.hasConsensus !== false,
+      changed: () => lifecycle.checkHealth(),
+      faults,
+    });
+    this.leaderships = new Leaderships({
+      clock,
+      logger,
+      fail: this.fail,
+      drainTimeoutMs,
+      session: () => this.strategy.holdsLease ? this.strategy.session : undefined,
+      untilMs: () => this.strategy.leaseExpiresMs,
+      isShuttingDown: () => this.shutdown.hasBegun,
+      caughtUp: application && (() => application.caughtUp()),
+      release: (epochs) =>
+        lifecycle.send({ type: "release", member: this.strategy.member, epochs }),
+    });
+    this.assignments = new HandoffCoordinator({
+      clock,
+      logger,
+      fail: this.fail,
+      member: () => this.strategy.member,
+      call: options.applyAssignment,
+      copied: (copies) => {
+        const { partitions } = this.state;
+        const own = copies.filter(([partition]) =>
+          partitions[partition]?.storeGeneration === undefined || partitions[partition].loading
+        );
+        if (own.length === 0) return; // the store's leader reports its in-sync replicas
+        lifecycle.send({ type: "markInSync", member: this.strategy.member, replicas: own });
+      },
+    });
+    this.sender = createSender(this, this.soleReplicas);
+    const { hooks, provide } = this.options;
+    const hasOwnData = hooks.partitionAssigned !== undefined || provide !== undefined;
+    this.data = new DataPlane(this, {
+      replicas: this.persistence.replicas,
+      maxDataBytes: this.options.maxDataBytes,
+      storage: this.strategy.storage,
+      epochOf: (partition) =>
+        this.leaderships.epochOf(partition) ?? this.soleReplicas.epochOf(partition),
+      isHandedOff: (partition, added) =>
+        !hasOwnData || this.assignments.isComplete(partition, added),
+      checkHealth: () => lifecycle.checkHealth(),
+    });
+    this.requests = new StoreClient(this, this.data, {
+      id: options.writer,
+      causeOf: (partition) => causeOfStall(this, partition),
+    });
+    this.backups = new Backups(this, this.options.secret !== undefined);
+    this.inventory = new LocalInventory(this);
+    this.clients = new ClientService(this, options.clients);
+    this.rpc.respond(PAGE, (request) => this.sender.handle(request));
+    serveModules(this);
+    lifecycle.healthStatus = this.health.status;
+  }
+
+  connect<T>(endpoint: Endpoint<T>): T {
+    return this.#endpoints.get(endpoint, () => endpoint.create(this as never));
+  }
+
+  uniqueName(): string {
+    return this.requests.uniqueName();
+  }
+
+  /** On one thread a lease has no copy. */
+  revoke(): void {}
+
+  isRevoked(held: Held): boolean {
+    return !this.strategy.holdsLease || LazyHeld.isAborted(held);
+  }
+
+  /** Partitions that this member is sending now. */
+  get moving(): readonly Readonly<Transfer>[] {
+    return [...this.data.transfers, ...this.sender.transfers];
+  }
+
+  /** The cluster's health as this member sees it. */
+  get health(): ClusterHealth {
+    if (this.failure !== undefined) return failedHealth(this.failure);
+    return memberHealth(this, !this.lifecycle.isClosed && this.lifecycle.isCurrent);
+  }
+
+  async propose(command: Command, signal?: AbortSignal): Promise<Outcome> {
+    if (!permits(this.state, command)) {
+      throw upgradePending(this.state, `commit ${command.type}`, featureOf(command));
+    }
+    let outcome: Outcome;
+    try {
+      outcome = await this.strategy.propose(command, signal);
+    } catch (error) {
+      throw error instanceof StoppedError ? this.calls.errorOf("change the cluster") : error;
+    }
+    if (outcome.done && this.lifecycle.isCurrent) {
+      const { number } = outcome;
+      await this.until(({ version }) => version >= number, "see the change", signal);
+    }
+    return outcome;
+  }
+
+  until(condition: (state: State) => boolean, action: string, signal?: AbortSignal): Promise<void> {
+    return until(this.watchers, () => condition(this.state), action, signal, this.calls.errorOf);
+  }
+}

@@ -1,0 +1,94 @@
+/**
+ * Asks all live members what they keep. The cluster must be at protocol level 2.
+ *
+ * @module
+ */
+import { nameOf } from "../../../coordination/core/state.ts";
+import type { MemberContext } from "../../../coordination/member_context.ts";
+import { type Inventory, type InventoryQuery } from "../../../../dashboard/core/inventory.ts";
+import { isInventory, mergeInventories } from "../../../../dashboard/core/inventory_merge.ts";
+import type { Method } from "../../../../transport/rpc/method.ts";
+import { FORGET_ALARMS, INVENTORY, OBJECTS } from "./local.ts";
+import {
+  firstObjects,
+  type ObjectsQuery,
+  type ObjectStatus,
+} from "../../../services/objects/inventory.ts";
+import { within } from "../../../../kit/scheduling/clock_waits.ts";
+
+/** How long a command waits for the members. */
+const COMMAND_TIMEOUT_MS = 5_000;
+/** A sample is complete once every member has taken it. */
+const SAMPLE_DELAY_MS = 500;
+
+/** The objects of a kind in the whole cluster. */
+export interface ObjectListing {
+  readonly objects: readonly ObjectStatus[];
+  readonly isTruncated: boolean;
+  /** The members that did not respond, or that a partition waits for. */
+  readonly missing: readonly string[];
+}
+
+/** @param timeoutMs Given by the dashboard, whose small requests must not wait behind a snapshot transfer. */
+export async function gatherInventory(
+  context: MemberContext,
+  query: InventoryQuery,
+  timeoutMs?: number,
+): Promise<Inventory> {
+  const method = timeoutMs === undefined ? INVENTORY : { ...INVENTORY, lane: "control" as const };
+  const untilMs = context.wallMs() - SAMPLE_DELAY_MS;
+  const own = await context.rpc.handle(INVENTORY.name, query) as Inventory;
+  const { responses, missing } = await askOthers(context, method, query, isInventory, timeoutMs);
+  const merged = mergeInventories([own, ...responses], query.limit);
+  return { ...merged, traffic: merged.traffic.filter(({ atMs }) => atMs <= untilMs), missing };
+}
+
+export async function gatherObjects(
+  context: MemberContext,
+  { limit, ...rest }: ObjectsQuery,
+): Promise<ObjectListing> {
+  const query = { ...rest, limit: limit + 1 };
+  const [own, { responses, missing }] = await Promise.all([
+    context.rpc.handle(OBJECTS.name, query),
+    askOthers(context, OBJECTS, query, Array.isArray),
+  ]);
+  const all = [own, ...responses].flat() as ObjectStatus[];
+  return { objects: firstObjects(all, limit), isTruncated: all.length > limit, missing };
+}
+
+/** Tells the owners that a kind's alarms are deleted. The successor of an unreachable one loads none. */
+export async function forgetAlarms(context: MemberContext, kind: string): Promise<void> {
+  await Promise.all([
+    context.rpc.handle(FORGET_ALARMS.name, kind),
+    askOthers(context, FORGET_ALARMS, kind, (response) => response === true),
+  ]);
+}
+
+async function askOthers<Req, Res>(
+  context: MemberContext,
+  method: Method<Req, unknown>,
+  request: Req,
+  isValid: (response: unknown) => response is Res,
+  timeoutMs = COMMAND_TIMEOUT_MS,
+): Promise<{ readonly responses: readonly Res[]; readonly missing: readonly string[] }> {
+  const { state, local, rpc } = context;
+  const others = state.members.filter(({ id, session }) => session && id !== local.member);
+  const responses = await Promise.all(
+    others.map(({ addr }) =>
+      within(context.clock, timeoutMs, rpc.request(addr, method, request)).catch(() => null)
+    ),
+  );
+  const valid = responses.map((response) => isValid(response) ? response : undefined);
+  const live = new Set(state.members.flatMap(({ id, session }) => session ? id : []));
+  // Nobody may report a partition that has no leader, or whose new leader cannot commit.
+  const down = state.partitions.flatMap(({ inSync, leader, minInSync = 1 }) => {
+    const absent = inSync.filter(({ member }) => !live.has(member));
+    const isServed = leader !== undefined && inSync.length - absent.length >= minInSync;
+    return isServed ? [] : absent.map(({ member }) => nameOf(member));
+  });
+  const silent = others.flatMap(({ name }, index) => valid[index] === undefined ? name : []);
+  return {
+    responses: valid.filter((response) => response !== undefined),
+    missing: [...new Set([...silent, ...down])],
+  };
+}

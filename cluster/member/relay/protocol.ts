@@ -1,0 +1,187 @@
+/**
+ * The requests of `@ck/cluster/client` to a member, on a stream that has passed the members'
+ * handshake. Any member serves any key.
+ *
+ * @module
+ */
+import type { BullmqRequest } from "../../services/bullmq/engine/method.ts";
+import { levelFor } from "../../coordination/core/features.ts";
+import { NO_STATE, type QueuePolicy } from "../../coordination/core/state.ts";
+import type { LeaseRequest } from "../../services/jobs/engine/messages.ts";
+import type { RequestOrder } from "../../../kit/pure/request_order.ts";
+import type { ChannelRequest } from "../../services/channels/engine/relay.ts";
+import type { OlderQueueCall, OlderRequest } from "../compat/client_requests.ts";
+import type { RelayRequest } from "../../services/queues/engine/worker_relay.ts";
+import type { Cause } from "../../store/caller/failures.ts";
+import type { DeclaredPolicy } from "../../store/caller/policy.ts";
+import type { Operation, Result } from "../../store/core/operation.ts";
+import { operationCodec, resultCodec } from "../../store/wire/operation_codec.ts";
+import { decodeValue, encodeValue, type Readers } from "../../store/values.ts";
+import { jsonMethod, type Method } from "../../../transport/rpc/method.ts";
+
+/** The name of the stream's protocol. */
+export const CLIENT_PROTOCOL = "client";
+
+/** In the `argument` of a `get`: the member may serve it from its own replica, if that is current. */
+export const ANY_REPLICA = 2;
+/** The number of stalled partitions that a member explains at a time. */
+export const MAX_STALLED = 64;
+
+/** One attempt of a call. An operation of a later release decodes as `undefined`. */
+export interface OperationRequest {
+  readonly partition: number;
+  readonly operation: Operation | undefined;
+}
+
+/** What a client needs of the cluster's state to send operations. */
+export interface Routing {
+  /** It is above 0, and has a meaning only at the member that sent it. */
+  readonly version: number;
+  readonly level: number;
+  readonly hash: string;
+  readonly leaseMs: number;
+  readonly failoverMs: number;
+  /** Each partition's leader. Equal numbers mean the same member. */
+  readonly leaders: readonly (readonly [member: number, epoch: number] | null)[];
+}
+
+/** Asks for a {@link MemberStatus}, and for {@link CHANGED} once that is outdated. */
+export interface Follow {
+  /** The version of the routing that this stream has, or 0. Without it, no routing is sent. */
+  readonly version?: number;
+  readonly stalled?: readonly number[];
+}
+
+export interface MemberStatus {
+  /** It is absent if the stream has this version. */
+  readonly routing: Routing | undefined;
+  /** Whether the client should move. The member serves it meanwhile. */
+  readonly isClosing: boolean;
+  readonly causes: readonly (readonly [stalledPartition: number, cause: Cause])[];
+}
+
+/** Calls a method of an object. */
+export interface ObjectRequest {
+  readonly type: "object";
+  readonly kind: string;
+  readonly key: string;
+  readonly method: string;
+  readonly args: readonly string[];
+  readonly trace: string;
+  readonly order?: RequestOrder | undefined;
+}
+
+/** A call of a queue that a member executes. */
+export type QueueCall =
+  | { readonly method: "pause" | "resume" | "isPaused" }
+  /** The result is a `TaskOutcome`, which is `pending` if the task has not ended within `waitMs`. */
+  | {
+    readonly method: "result";
+    readonly id: string;
+    readonly key: string | undefined;
+    readonly waitMs: number;
+  }
+  | { readonly method: "configure" | "configureUnordered"; readonly policy: QueuePolicy }
+  /** Keeps any policy that the queue has. Members know it if they respond to `ready` with an id. */
+  | { readonly method: "configureIfAbsent"; readonly policy: QueuePolicy }
+  | OlderQueueCall;
+
+/** The requests other than operations. The member executes them as its own calls. */
+export type ClientRequest = RequestBody & {
+  /** A request that changes anything has one, unless its client is of release 0.7.0 or earlier. */
+  readonly order?: RequestOrder | undefined;
+};
+
+type RequestBody =
+  /** The result is the cluster's id. Up to release 0.6.0 it is empty, and `follow` is ignored. */
+  | { readonly type: "ready"; readonly follow?: Follow | undefined }
+  /** Responds once the policy is committed. With `ifAbsent`, any policy that the store has stays. */
+  | {
+    readonly type: "storePolicy";
+    readonly store: string;
+    readonly policy: DeclaredPolicy;
+    readonly ifAbsent: boolean;
+    /** See `RelayedPolicy`. */
+    readonly isFirst?: boolean;
+  }
+  /** Reports a call's timeout to the member's health. */
+  | { readonly type: "timedOut"; readonly message: string }
+  | OlderRequest
+  /** The result is JSON, or empty. */
+  | { readonly type: "queue"; readonly queue: string; readonly call: QueueCall }
+  | { readonly type: "channel"; readonly request: ChannelRequest }
+  /** The result is the JSON of a `LeaseResponse`. The member looks for the leader for `timeoutMs`. */
+  | { readonly type: "lock"; readonly request: LeaseRequest; readonly timeoutMs: number }
+  | ObjectRequest
+  | { readonly type: "bullmq"; readonly partition: number; readonly request: BullmqRequest }
+  | { readonly type: "worker"; readonly request: RelayRequest };
+
+export type ClientResponse =
+  | { readonly type: "result"; readonly value: string; readonly status?: MemberStatus | undefined }
+  /** `swap` found this value. */
+  | { readonly type: "conflict"; readonly value: string }
+  /** An object's owner has had a call with a higher order, so this one did not run. */
+  | { readonly type: "late"; readonly value: "" }
+  /** As `cluster/member/relay/errors.ts` encodes it. `outcome` is that of a `ClusterError`. */
+  | {
+    readonly type: "threw";
+    readonly error: readonly string[];
+    readonly details: string;
+    readonly outcome?: "not-done" | "unknown" | undefined;
+  }
+  /** Nothing was done, and another member may serve it. */
+  | { readonly type: "refused"; readonly why: keyof typeof REFUSALS }
+  /** The member closed during the call. */
+  | { readonly type: "interrupted" };
+
+/** Why a member refuses a request. */
+export const REFUSALS = {
+  noSecret: "it belongs to a cluster without a secret",
+  closing: "it is closing",
+  noMajority: "it cannot reach a majority",
+  noObjects: "it has not called objects()",
+} as const;
+
+export const REQUEST: Method<ClientRequest, ClientResponse> = jsonMethod("client.request", "data");
+/** The response is the cluster's name. */
+export const PING: Method<null, string> = jsonMethod("client.ping", "data");
+/** From a member to a client that follows it, which then asks for the status again. */
+export const CHANGED: Method<null, null> = jsonMethod("client.changed", "data");
+/** It needs protocol level 7. Operations and results have the encoding that members use. */
+export const EXECUTE: Method<OperationRequest, Result> = {
+  name: "client.execute",
+  lane: "data",
+  request: {
+    write(writer, { partition, operation }) {
+      writer.uint(partition);
+      operationCodec.write(writer, operation);
+    },
+    read: (reader) => ({ partition: reader.uint(), operation: operationCodec.read(reader) }),
+  },
+  response: resultCodec,
+};
+
+/** Both ends read all types. The member checks them against its peers when it writes. */
+export const READERS: Readers = { state: { ...NO_STATE, level: levelFor("extendedValues") } };
+/** Above the limits of stores and objects, which the member enforces. */
+export const MAX_LENGTH = 32 * 1024 * 1024;
+
+/** Encodes a value or `undefined`. @throws {TypeError | ClusterError} As `encodeValue` does. */
+export function pack(value: unknown): string {
+  return value === undefined ? "" : encodeValue(value, READERS, MAX_LENGTH);
+}
+
+/** Encodes the arguments of one call, which share the limit. */
+export function packAll(values: readonly unknown[]): readonly string[] {
+  let remaining = MAX_LENGTH;
+  return values.map((value) => {
+    const text = value === undefined ? "" : encodeValue(value, READERS, remaining);
+    remaining -= text.length;
+    return text;
+  });
+}
+
+/** Reads what {@link pack} wrote. */
+export function unpack(text: string): unknown {
+  return text === "" ? undefined : decodeValue(text);
+}

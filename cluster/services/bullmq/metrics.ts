@@ -1,0 +1,51 @@
+/**
+ * The metrics of BullMQ's queues. Each is reported by the leader of its partition.
+ *
+ * @module
+ */
+import type { BullmqQueueStatus } from "../../../dashboard/core/inventory.ts";
+import { BULLMQ_STATES } from "../../../kit/pure/bullmq_status.ts";
+import { NamedCounters } from "../../../kit/pure/named_counters.ts";
+import type { Sample } from "../../../metrics/_pulled.ts";
+import { BULLMQ_NAMESPACE } from "../../store/core/keys.ts";
+import type { HttpContext } from "../../member/monitoring/monitoring_context.ts";
+import { ledBullmqQueues } from "../queues/inventory.ts";
+import type { Labelled, MetricTables } from "../../member/monitoring/metrics/metric_tables.ts";
+
+type Queues = readonly BullmqQueueStatus[];
+
+export function bullmqMetrics({ runtime }: HttpContext): MetricTables {
+  /** Remembers the labels in use, so that they are bounded over time, and a former leader reports 0. */
+  const labels = new NamedCounters(() => ({}));
+  const led = (): Labelled<Queues> => {
+    const queues = runtime() ? ledBullmqQueues(runtime()!) : [];
+    const groups = Map.groupBy(queues, ({ name }) => labels.of(name));
+    return [...labels.all].map(([queue, group]) => [{ queue }, groups.get(group) ?? []]);
+  };
+  const sum = (queues: Queues, read: (queue: BullmqQueueStatus) => number) =>
+    queues.reduce((total, queue) => total + read(queue), 0);
+  const byQueue = (read: (queue: BullmqQueueStatus) => number) => () =>
+    led().map(([labels, queues]): Sample => [labels, sum(queues, read)]);
+  return {
+    gauges: {
+      bullmq_jobs: [
+        "Jobs of a BullMQ queue whose partition this member leads",
+        () =>
+          led().flatMap(([labels, queues]) =>
+            BULLMQ_STATES.map((state): Sample => [
+              { ...labels, state },
+              sum(queues, ({ counts }) => counts[state]),
+            ])
+          ),
+      ],
+      bullmq_workers: ["Workers of that queue in all processes", byQueue(({ workers }) => workers)],
+      bullmq_paused: ["1 while that queue is paused", byQueue(({ isPaused }) => Number(isPaused))],
+      bullmq_bytes: [
+        "Memory of the replicas of BullMQ's queues on this member",
+        () => runtime()?.data.replicas.usage.bytesOf(BULLMQ_NAMESPACE),
+      ],
+    },
+    counters: {},
+    histograms: {},
+  };
+}

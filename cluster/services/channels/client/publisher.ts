@@ -1,0 +1,61 @@
+import { ClusterError } from "../../../coordination/errors.ts";
+import { Queue } from "../../../../kit/pure/queue.ts";
+import { MAX_OUTBOX_BYTES, MAX_TURN_BYTES, OUTBOX_SLICE_BYTES } from "../engine/limits.ts";
+import { type Message, sizeOf } from "../engine/wire.ts";
+import { SingleSends } from "../../../member/relay/order.ts";
+import type { Session } from "../../../client/data/session.ts";
+
+interface Batch extends PromiseWithResolvers<void> {
+  readonly messages: Message[];
+  bytes: number;
+}
+
+/** Sends a client's messages, one batch at a time so that they keep their order. No batch is repeated. */
+export class Publisher {
+  readonly #session: Pick<Session, "request">;
+  readonly #sends: SingleSends;
+  readonly #batches = new Queue<Batch>();
+  #bytes = 0;
+  #sending: Promise<void> | undefined;
+
+  constructor(session: Pick<Session, "request">, clientId: string) {
+    this.#session = session;
+    this.#sends = new SingleSends(clientId);
+  }
+
+  /** @throws {ClusterError} `overloaded` */
+  publish(message: Message): Promise<void> {
+    return this.enqueue(message, MAX_TURN_BYTES);
+  }
+
+  /** As {@link publish}, with the larger bound for a caller that cannot await. */
+  enqueue(message: Message, maxBytes: number = MAX_OUTBOX_BYTES): Promise<void> {
+    const bytes = sizeOf(message.text), batches = this.#batches;
+    if (this.#bytes + bytes > maxBytes) {
+      throw new ClusterError(
+        "overloaded",
+        `Cannot publish as at most ${maxBytes} bytes may wait to be sent: await earlier calls of publish()`,
+      );
+    }
+    if (batches.size === 0 || batches.at(batches.size - 1)!.bytes >= OUTBOX_SLICE_BYTES) {
+      batches.push({ ...Promise.withResolvers<void>(), messages: [], bytes: 0 });
+    }
+    const batch = batches.at(batches.size - 1)!;
+    batch.messages.push(message);
+    batch.bytes += bytes;
+    this.#bytes += bytes;
+    this.#sending ??= this.#send();
+    return batch.promise;
+  }
+
+  async #send(): Promise<void> {
+    await undefined; // batches the calls of this turn
+    while (this.#batches.size > 0) {
+      const { messages, bytes, resolve, reject } = this.#batches.shift();
+      const request = { kind: "publish", messages } as const;
+      await this.#sends.run((order) => this.#session.request({ type: "channel", request, order }))
+        .finally(() => this.#bytes -= bytes).then(() => resolve(), reject);
+    }
+    this.#sending = undefined;
+  }
+}

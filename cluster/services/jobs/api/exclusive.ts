@@ -1,0 +1,115 @@
+import type { Cluster } from "../../../cluster.ts";
+import type { Held } from "../../../coordination/leaderships.ts";
+import type { CallOptions } from "../../../../kit/calls.ts";
+import { assertKnown } from "../../../../kit/pure/options.ts";
+import { assertName } from "../core/names.ts";
+import { consensusInternals } from "./access.ts";
+import { assertBoolean, assertFunction } from "../../../../kit/pure/arguments.ts";
+import { JOB_CALLS } from "../engine/endpoint.ts";
+
+const ACTION = "take a lock";
+const REFUSED = /* @__PURE__ */ Promise.resolve(undefined);
+const newIds = (): { last: number } => ({ last: 0 });
+
+/** Options of {@link exclusive}. */
+export interface ExclusiveOptions extends CallOptions {
+  /** Resolves to `undefined` without running `work` if the lock is taken. @default {false} */
+  readonly ifAvailable?: boolean;
+}
+
+/**
+ * Runs `work` under the cluster-wide lock of this name. Callers acquire it in arrival order. The lock ends when `work` does, or when this
+ * member loses its lease: then `lock.signal` aborts and a warning is logged. It is not reentrant: a nested call waits forever,
+ * with a warning after 5 s. `work` runs in the async context of the caller. `close()` waits for work in progress.
+ *
+ * @example Usage
+ * ```ts
+ * import { Cluster, memory } from "@ck/cluster";
+ * import { exclusive } from "@ck/cluster/jobs";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const coordination = memory();
+ * await using cluster = await Cluster.join({ coordination });
+ * const steps: string[] = [];
+ * await Promise.all(["a", "b"].map((who) =>
+ *   exclusive(cluster, "migration", async () => {
+ *     steps.push(`${who} begins`);
+ *     steps.push(await Promise.resolve(`${who} ends`));
+ *   })
+ * ));
+ *
+ * assertEquals(steps, ["a begins", "a ends", "b begins", "b ends"]);
+ * ```
+ *
+ * @param name 1 to 512 characters.
+ * @param options `signal` ends the waiting, not work that has begun.
+ * @returns What `work` returns; rejects with what it throws.
+ * @throws {ClusterError} `work` did not run. `noMajority`: no place in the queue was stored for 30 s. `overloaded`: 10,000 calls of this
+ * member wait. `full`: a member is at its storage limit. `noAgreement` with `gossip()`.
+ * @throws {TypeError} When an argument is wrong.
+ */
+export function exclusive<R>(
+  cluster: Cluster,
+  name: string,
+  work: (lock: Held) => R,
+  options?: CallOptions & { readonly ifAvailable?: false },
+): Promise<Awaited<R>>;
+/**
+ * With `ifAvailable: true`, runs `work` only if no other call holds or awaits the lock, and otherwise
+ * resolves to `undefined`. An unreachable holder keeps its lock until its lease expires.
+ *
+ * @example Skip work that is already running
+ * ```ts
+ * import { Cluster, memory } from "@ck/cluster";
+ * import { exclusive } from "@ck/cluster/jobs";
+ * import { assertEquals } from "@std/assert";
+ *
+ * await using cluster = await Cluster.join({ coordination: memory() });
+ * const tryReindex = () => exclusive(cluster, "reindex", () => "ran", { ifAvailable: true });
+ *
+ * assertEquals(await tryReindex(), "ran");
+ * assertEquals(await exclusive(cluster, "reindex", tryReindex), undefined);
+ * ```
+ *
+ * @throws {ClusterError} As without the option, and `upgradePending` until all members support protocol version 2.
+ */
+export function exclusive<R>(
+  cluster: Cluster,
+  name: string,
+  work: (lock: Held) => R,
+  options: ExclusiveOptions,
+): Promise<Awaited<R> | undefined>;
+export async function exclusive<R>(
+  cluster: Cluster,
+  name: string,
+  work: (lock: Held) => R,
+  options: ExclusiveOptions = {},
+): Promise<Awaited<R> | undefined> {
+  const { running, waiting, early, part } = consensusInternals(cluster, ACTION);
+  assertName(ACTION, name);
+  assertFunction(ACTION, "work", work);
+  assertKnown(ACTION, options, ["signal", "ifAvailable"]);
+  const { signal, ifAvailable = false } = options;
+  assertBoolean(ACTION, "ifAvailable", ifAvailable);
+  if (early.isHolding) {
+    return await early.hold(() => exclusive(cluster, name, work, options), options);
+  }
+  const engine = running(ACTION);
+  const jobs = engine.connect(JOB_CALLS);
+  const ids = part("lock ids", newIds);
+  for (;;) {
+    const id = ++ids.last;
+    const held = await waiting(
+      jobs.lock(id, cluster.partition(name), name, ifAvailable, { signal }),
+    );
+    if (held === undefined) return await waiting(engine.pacer.pace(REFUSED, signal));
+    try {
+      await waiting(engine.pacer.start(signal));
+      signal?.throwIfAborted();
+      if (!engine.isRevoked(held)) return await work(held);
+    } finally {
+      engine.revoke(held);
+      jobs.unlock(id);
+    }
+  }
+}

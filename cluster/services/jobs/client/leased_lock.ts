@@ -1,0 +1,230 @@
+/**
+ * One call for a lock from a client. Its ticket has a lease, which every request renews. The client
+ * counts that lease from when it sent the request, and so gives it up before any leader does.
+ *
+ * @module
+ */
+import { abortable } from "@std/async";
+import { LeaseTime } from "../../../coordination/core/sessions/lease.ts";
+import { ClusterError } from "../../../coordination/errors.ts";
+import { LazyHeld } from "../../../coordination/lazy_held.ts";
+import type { Held } from "../../../coordination/leaderships.ts";
+import { MAX_LEASED_TICKETS } from "../../jobs/core/ticket_leases.ts";
+import {
+  backoffMs,
+  fullError,
+  type LeasedTicket,
+  type LeaseRequest,
+  type LeaseResponse,
+  LOCK_LOST,
+} from "../../jobs/engine/messages.ts";
+import { LazyAbort } from "../../../../kit/lazy_abort.ts";
+import { pause, pauseAtMost } from "../../../../kit/scheduling/clock_waits.ts";
+import { isOutage } from "../../queues/caller/responses.ts";
+import type { ClientEnvironment } from "../../../client/data/environment.ts";
+import { CALL_TIMEOUT_MS, usableMs } from "../../../coordination/core/timing.ts";
+
+export const ACTION = "take a lock";
+const RENEWALS_PER_LEASE = 10;
+/** Polled, because a suspend shows only in the wall clock, which timers do not follow. */
+const CHECK_INTERVAL_MS = 100;
+/** The first request returns soon, as later calls for the same lock wait for it. */
+const FIRST_POLL_MS = 50;
+const MIN_TIMEOUT_MS = 1_000;
+const MAX_TIMEOUT_MS = 10_000;
+
+/** The process of a client, and its way to the members. */
+export interface LockEnvironment extends Omit<ClientEnvironment, "defer"> {
+  /** Numbers a request, and sends it to any member, perhaps more than once. */
+  request(request: LeaseRequest, timeoutMs: number): Promise<LeaseResponse>;
+}
+
+/** A client's ticket for one lock, renewed while it waits for the lock or holds it. */
+export class LeasedLock {
+  /** It resolves once the ticket has its place in the lock's queue, or needs none. */
+  readonly placed: PromiseWithResolvers<void> = Promise.withResolvers();
+  readonly #environment: LockEnvironment;
+  readonly #ticket: LeasedTicket;
+  readonly #leaseMs: number;
+  /** Leaves time to try other members within a lease. */
+  readonly #timeoutMs: number;
+  readonly #time = new LeaseTime();
+  readonly #abort: LazyAbort;
+  /** Set once it is held. */
+  #token: number | undefined;
+  /** When the last request that confirmed the lock was sent. */
+  #renewedMs = -Infinity;
+  #isRenewing = false;
+  /** A request for the ticket that has had no response. */
+  #acquiring: Promise<unknown> | undefined;
+  #cancelCheck: (() => void) | undefined;
+
+  constructor(environment: LockEnvironment, ticket: LeasedTicket, leaseMs: number) {
+    this.#environment = environment;
+    this.#ticket = ticket;
+    this.#leaseMs = leaseMs;
+    this.#timeoutMs = Math.max(MIN_TIMEOUT_MS, Math.min(Math.ceil(leaseMs / 4), MAX_TIMEOUT_MS));
+    this.#abort = new LazyAbort((error) =>
+      environment.logger.error("an abort listener of a lock failed", { name: ticket.name, error })
+    );
+  }
+
+  /**
+   * With `ifAvailable`, resolves to `undefined` if the lock is taken. Call {@link release} in any case.
+   *
+   * @param earlier Resolves once this client's earlier calls for the lock have their places.
+   */
+  async acquire(
+    ifAvailable: boolean,
+    signal: AbortSignal,
+    earlier: Promise<unknown> | undefined,
+  ): Promise<Held | undefined> {
+    const { clock, pacer } = this.#environment;
+    const { name } = this.#ticket, leaseMs = this.#leaseMs;
+    const waitMs = Math.min(Math.floor(leaseMs / 4), MAX_TIMEOUT_MS);
+    const request = { type: "acquire", ...this.#ticket, leaseMs, ifAvailable } as const;
+    let untilMs = clock.now() + CALL_TIMEOUT_MS, failures = 0;
+    let pollMs = earlier ? 0 : FIRST_POLL_MS;
+    if (earlier) await abortable(earlier, signal);
+    if (clock.now() >= untilMs) throw notAcknowledged(name, undefined);
+    for (;;) {
+      signal.throwIfAborted();
+      const sentMs = this.#now();
+      const sent = this.#environment.request(
+        { ...request, waitMs: pollMs },
+        waitMs + this.#timeoutMs,
+      );
+      this.#acquiring = sent.catch(() => {});
+      let response: LeaseResponse | undefined, cause: unknown;
+      try {
+        response = await abortable(sent, signal);
+        failures = 0;
+        // A request for another ticket has overtaken it. The next one has a higher number.
+        if (response === "late") response = undefined;
+        else {
+          pollMs = waitMs;
+          this.placed.resolve();
+        }
+      } catch (error) {
+        signal.throwIfAborted();
+        if (!(untilMs === Infinity ? isTransient(error) : isOutage(error))) throw error;
+        cause = error;
+        await pause(clock, backoffMs(failures++), signal);
+      }
+      this.#acquiring = undefined;
+      if (response === "taken") return undefined;
+      if (response === "full") throw fullError(ACTION, name);
+      if (response === "overloaded") throw tooManyTickets(name);
+      if (typeof response === "number") {
+        await pacer.start(signal);
+        signal.throwIfAborted();
+        // The lease must leave time for a renewal. Otherwise the next request confirms the lock.
+        if (this.#now() - sentMs < leaseMs / 2) return this.#hold(response, sentMs);
+      }
+      if (response !== undefined && !ifAvailable) untilMs = Infinity;
+      if (clock.now() >= untilMs) throw notAcknowledged(name, cause);
+    }
+  }
+
+  /** Aborts the signal of a held lock, and stops renewing it. */
+  lose(reason: Error): void {
+    if (this.#token === undefined || this.#abort.reason !== undefined) return;
+    const fields = { name: this.#ticket.name, token: this.#token, reason: reason.message };
+    this.#cancelCheck?.();
+    this.#abort.abort(reason);
+    this.#environment.logger.warn(LOCK_LOST, fields);
+  }
+
+  /** Deletes the ticket. It tries until `stopped` aborts, at most for a lease. Never rejects. */
+  async release(stopped: AbortSignal): Promise<void> {
+    this.placed.resolve();
+    // Work that blocked the thread ends before any timer fires.
+    if (this.#remainingMs() <= 0) this.lose(leaseExpired());
+    this.#cancelCheck?.();
+    this.#abort.abort(new ClusterError("gone", "The work has ended"));
+    const acquiring = this.#acquiring;
+    await this.#sendRelease(stopped);
+    // Below protocol level 8, a request that is still on its way can take a new ticket.
+    void acquiring?.then(() => this.#sendRelease(stopped));
+  }
+
+  async #sendRelease(stopped: AbortSignal): Promise<void> {
+    const { clock } = this.#environment;
+    const untilMs = clock.now() + this.#leaseMs;
+    for (let failures = 0; !stopped.aborted && clock.now() < untilMs; failures++) {
+      try {
+        await this.#environment.request({ type: "release", ...this.#ticket }, this.#timeoutMs);
+        return;
+      } catch (error) {
+        if (!(this.#token === undefined ? isOutage(error) : isTransient(error))) return;
+        await pauseAtMost(clock, backoffMs(failures), stopped);
+      }
+    }
+  }
+
+  #hold(token: number, sentMs: number): Held {
+    this.#token = token;
+    this.#renewedMs = sentMs;
+    this.#check();
+    return new LazyHeld(token, this.#abort);
+  }
+
+  #check(): void {
+    const remainingMs = this.#remainingMs();
+    if (remainingMs <= 0) return this.lose(leaseExpired());
+    const waitMs = Math.min(remainingMs, CHECK_INTERVAL_MS);
+    this.#cancelCheck = this.#environment.clock.setTimer(waitMs, () => this.#check());
+    const isDue = this.#now() - this.#renewedMs >= this.#leaseMs / RENEWALS_PER_LEASE;
+    if (isDue && !this.#isRenewing) void this.#renew();
+  }
+
+  async #renew(): Promise<void> {
+    const sentMs = this.#now();
+    const request = { type: "renew", ...this.#ticket, token: this.#token! } as const;
+    this.#isRenewing = true;
+    // After a failure, the next check tries again.
+    const response = await this.#environment.request(request, this.#timeoutMs).catch(() => {});
+    this.#isRenewing = false;
+    if (response === "done") this.#renewedMs = sentMs;
+    else if (response === "lost") {
+      this.lose(new ClusterError("gone", "The lock's leader no longer has this client's lease"));
+    }
+  }
+
+  #remainingMs(): number {
+    return this.#renewedMs + usableMs(this.#leaseMs) - this.#now();
+  }
+
+  #now(): number {
+    const { clock, wallMs } = this.#environment;
+    return this.#time.at({ monotonicMs: clock.now(), wallMs: wallMs() });
+  }
+}
+
+/** For a cluster that has served this call: a member that is restarting fails like one of an old release. */
+function isTransient(error: unknown): boolean {
+  return isOutage(error) || (error instanceof ClusterError && error.reason === "upgradePending");
+}
+
+function leaseExpired(): ClusterError {
+  return new ClusterError(
+    "gone",
+    "The lock's lease has expired: the client could not reach the cluster, or was blocked for 'leaseMs'",
+  );
+}
+
+function tooManyTickets(name: string): ClusterError {
+  return new ClusterError(
+    "overloaded",
+    `Cannot ${ACTION} as clients hold or await ${MAX_LEASED_TICKETS} locks in the partition of "${name}": limit their concurrency`,
+  );
+}
+
+function notAcknowledged(name: string, cause: unknown): ClusterError {
+  const why = (cause as Error | undefined)?.message ?? "see the cluster's health";
+  return new ClusterError(
+    "noMajority",
+    `Cannot ${ACTION} as no leader of "${name}" acknowledged it in time: ${why}`,
+    { cause, outcome: "not-done" },
+  );
+}

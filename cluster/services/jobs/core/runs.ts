@@ -1,0 +1,365 @@
+import { assert } from "../../../../kit/pure/assert.ts";
+import type { JobStatus } from "../../../../kit/pure/job_status.ts";
+import { type History, MAX_RUNS, runOf } from "./history.ts";
+import { type Assignment, isSameSchedule, type Plan } from "./declarations.ts";
+import { dueTimesBetween, type Schedule } from "./schedule.ts";
+import { type Effect, type Replied, type RunGrant, type Saved, savedWithPrefix } from "./grant.ts";
+
+/** The outcomes of the runs of a job, in the whole cluster, since it was first declared. Each planned run is counted once. Frozen. */
+export interface JobStats {
+  /** The job returned. */
+  readonly done: number;
+  /** The job threw, or exceeded `timeoutMs`. */
+  readonly failed: number;
+  /** Its member died or was partitioned before the end was stored, and there is no `retry`. The job may have done all, some or none of its work. */
+  readonly lost: number;
+  /**
+   * It was due during an outage, and was not made up for. Estimated beyond 1,000 consecutive runs.
+   */
+  readonly missed: number;
+  /** The previous run was still running. */
+  readonly skipped: number;
+  /** It is running, or waits for its next attempt: 0 or 1. */
+  readonly running: number;
+}
+
+/** What the metrics show of a job. */
+export interface JobProgress {
+  readonly name: string;
+  readonly stats: JobStats;
+  /** When a run last returned, in wall time; 0 if none has. */
+  readonly doneMs: number;
+  /** For how long a run has been due without starting, as when the previous one hangs. */
+  readonly overdueMs: number;
+}
+
+/** The last declaration of a job was withdrawn. A member also does that when it shuts down, so it counts only if the member stays. */
+interface Disposal {
+  readonly session: number;
+  readonly atMs: number;
+  /** The job's token then. Older versions keep this record without reading it; a run under one of them invalidates it. */
+  readonly token: number;
+  /** The member has stayed for {@link SHUTDOWN_WINDOW_MS}. */
+  readonly isFinal?: true;
+}
+
+/** The stored state of a job. */
+export interface JobRecord extends History {
+  plan: Plan;
+  /** Every run up to this instant was granted or counted. Never decreases. */
+  handledMs: number;
+  token: number;
+  grant?: RunGrant | undefined;
+  /** A run that must be granted again. */
+  again?: Pick<RunGrant, "dueMs" | "attempt"> | undefined;
+  disposal?: Disposal | undefined;
+  /** When a run last returned. */
+  doneMs?: number;
+  readonly counts: Record<Exclude<keyof JobStats, "running">, number>;
+}
+
+export type RunsInput =
+  | { readonly type: "begin" }
+  | { readonly type: "assigned"; readonly jobs: ReadonlyMap<string, Assignment> }
+  | { readonly type: "time" }
+  | { readonly type: "run"; readonly name: string; readonly by: string }
+  | Replied<RunGrant>;
+
+/** The `dueMs` of a run that an operator has started, or why there is none. */
+export type ManualRun = number | "undeclared" | "running";
+
+/** Options of {@link Runs}. */
+export interface RunsOptions {
+  readonly epoch: number;
+  /** A run that is at most this late is delayed, not missed. */
+  readonly graceMs: () => number;
+  readonly scheduleOf: (plan: Plan) => Schedule;
+  /** Whether a session has reported to this leader, is alive and is not shutting down. */
+  readonly isStaying: (session: number) => boolean;
+  readonly memberNameOf: (session: number) => string | undefined;
+}
+
+const PREFIX = "job ";
+/** A disposal that precedes the end of its member by less than this is part of a restart. */
+const SHUTDOWN_WINDOW_MS = 60_000;
+const NO_RUNS = Object.freeze({ done: 0, failed: 0, lost: 0, missed: 0, skipped: 0 });
+const WARNINGS = Object.freeze({
+  lost: "a run of a job was lost with its member; 'retry: true' would restart it",
+  missed: "runs of a job were missed, as no member could start them in time",
+  skipped: "runs of a job were skipped, as the previous run was still running",
+  ahead: "a job waits, as a clock that was ahead has used up its runs; rename it to reset it",
+});
+
+/** The jobs of one partition. `now` is wall time. */
+export class Runs {
+  readonly #options: RunsOptions;
+  readonly #records: Map<string, JobRecord>;
+  /** The next due time of each idle job. */
+  readonly #nextMs = new Map<string, number>();
+  #assigned: ReadonlyMap<string, Assignment> = new Map();
+  #deadline = Infinity;
+  #effects: Effect[] = [];
+
+  constructor(saved: Saved, options: RunsOptions) {
+    this.#options = options;
+    this.#records = savedWithPrefix<JobRecord>(saved, PREFIX);
+  }
+
+  get deadline(): number {
+    return this.#deadline;
+  }
+
+  /** Whether a job has a stored record. */
+  has(name: string): boolean {
+    return this.#records.has(name);
+  }
+
+  stats(name: string): JobStats {
+    const { counts = NO_RUNS, grant, again } = this.#records.get(name) ?? {};
+    return { ...counts, running: (grant ?? again) === undefined ? 0 : 1 };
+  }
+
+  /** All jobs, for operators. */
+  list(now: number): readonly JobStatus[] {
+    return [...this.#records].map(([name, record]) => {
+      const { plan, counts, grant, runs = [], handledMs } = record;
+      const nextMs = !this.#assigned.has(name) ? Infinity : this.#nextMs.get(name) ??
+        this.#options.scheduleOf(plan)(Math.max(handledMs, now));
+      const current = grant && runOf(record, grant);
+      return {
+        name,
+        cron: plan.cron,
+        timeZone: plan.timeZone,
+        ...(nextMs < Infinity && { nextMs }),
+        counts: { ...counts },
+        runs: current
+          ? [{ ...current, durationMs: Math.max(0, now - current.startedMs) }, ...runs]
+          : runs,
+      };
+    });
+  }
+
+  /** The outcome of a `run` input. */
+  manualRun(name: string, by: string): ManualRun {
+    const manual = this.#records.get(name)?.manual;
+    if (manual?.by === by) return manual.dueMs;
+    return this.#assigned.has(name) ? "running" : "undeclared";
+  }
+
+  /** The jobs that a member declares. One that none does may have been removed from the program. */
+  progress(now: number): readonly JobProgress[] {
+    return [...this.#assigned.keys()].map((name) => {
+      const { plan, grant, again, handledMs, doneMs = 0 } = this.#records.get(name)!;
+      const dueMs = again?.dueMs ?? this.#nextMs.get(name) ??
+        this.#options.scheduleOf(plan)(grant?.dueMs ?? handledMs);
+      return { name, stats: this.stats(name), doneMs, overdueMs: Math.max(0, now - dueMs) };
+    });
+  }
+
+  /** Whether a session has a run, or may be given one. */
+  reliesOn(session: number): boolean {
+    return [...this.#records].some(([name, { grant }]) =>
+      grant?.session === session || this.#assigned.get(name)?.session === session
+    );
+  }
+
+  step(input: RunsInput, now: number): readonly Effect[] {
+    this.#effects = [];
+    switch (input.type) {
+      case "begin":
+        for (const { grant } of this.#records.values()) {
+          if (grant !== undefined) this.#offer(grant);
+        }
+        this.#settleDisposals(now);
+        break;
+      case "assigned":
+        for (const [name, { session }] of this.#assigned) {
+          if (!input.jobs.has(name)) this.#dispose(name, session, now);
+        }
+        this.#assigned = input.jobs;
+        for (const [name, { plan }] of input.jobs) this.#declare(name, plan, now);
+        break;
+      case "time":
+        if (now < this.#deadline) break;
+        this.#deadline = Infinity;
+        for (const name of [...this.#nextMs.keys()]) this.#schedule(name, now);
+        this.#settleDisposals(now);
+        break;
+      case "run":
+        this.#runNow(input.name, input.by, now);
+        break;
+      case "replied":
+        this.#replied(input, now);
+    }
+    return this.#effects;
+  }
+
+  #runNow(name: string, by: string, now: number): void {
+    if (this.manualRun(name, by) !== "running") return;
+    this.#schedule(name, now);
+    const record = this.#records.get(name)!;
+    if (record.grant !== undefined) return;
+    // `due` names a run, so it differs from the last manual one, and from planned ones, which are whole seconds.
+    let dueMs = Math.max(now, (record.manual?.dueMs ?? 0) + 1);
+    if (dueMs % 1_000 === 0) dueMs++;
+    record.manual = { by, dueMs };
+    this.#nextMs.delete(name);
+    this.#issue(name, { dueMs, attempt: 1 }, now);
+  }
+
+  #dispose(name: string, session: number, now: number): void {
+    if (!this.#options.isStaying(session)) return;
+    const record = this.#records.get(name)!;
+    record.disposal = { session, atMs: now, token: record.token };
+    this.#deadline = Math.min(this.#deadline, now + SHUTDOWN_WINDOW_MS);
+    this.#save(name);
+  }
+
+  #settleDisposals(now: number): void {
+    for (const [name, record] of this.#records) {
+      const { disposal } = record;
+      if (disposal === undefined || disposal.isFinal) continue;
+      const finalMs = disposal.atMs + SHUTDOWN_WINDOW_MS;
+      if (now < finalMs) this.#deadline = Math.min(this.#deadline, finalMs);
+      else if (this.#options.isStaying(disposal.session)) {
+        record.disposal = { ...disposal, isFinal: true };
+        this.#save(name);
+      }
+    }
+  }
+
+  /** A job that was switched off is owed no runs for that time. */
+  #resume(name: string, { session, token, isFinal }: Disposal, now: number): void {
+    const record = this.#records.get(name)!;
+    record.disposal = undefined;
+    if (token === record.token && (isFinal || this.#options.isStaying(session))) {
+      record.handledMs = Math.max(record.handledMs, now);
+      this.#nextMs.delete(name);
+      if (record.again?.attempt === 1) {
+        record.again = undefined;
+        this.#count(name, "missed", 1);
+      }
+    }
+    this.#save(name);
+  }
+
+  #declare(name: string, plan: Plan, now: number): void {
+    const { graceMs, scheduleOf } = this.#options;
+    const record = this.#records.get(name);
+    if (record?.disposal !== undefined) this.#resume(name, record.disposal, now);
+    if (record === undefined) {
+      this.#records.set(name, { plan, handledMs: now, token: 0, counts: { ...NO_RUNS } });
+      this.#save(name);
+    } else if (JSON.stringify(record.plan) !== JSON.stringify(plan)) {
+      // A new schedule has no missed runs.
+      if (!isSameSchedule(plan, record.plan)) {
+        const { latestMs } = dueTimesBetween(scheduleOf(plan), now - graceMs(), now);
+        record.handledMs = Math.max(record.handledMs, latestMs - 1);
+      }
+      record.plan = plan;
+      this.#nextMs.delete(name);
+      this.#save(name);
+    } else if (record.handledMs > now + graceMs()) this.#warn(name, "ahead");
+    this.#schedule(name, now);
+  }
+
+  /** Grants a run that is due, or records the next due time. */
+  #schedule(name: string, now: number): void {
+    const record = this.#records.get(name)!;
+    const known = this.#nextMs.get(name);
+    this.#nextMs.delete(name);
+    if (record.grant !== undefined || !this.#assigned.has(name)) return;
+    if (record.again !== undefined) return this.#issue(name, record.again, now);
+    const { scheduleOf, graceMs } = this.#options;
+    const next = scheduleOf(record.plan);
+    const nextMs = known ?? next(record.handledMs);
+    if (nextMs > now) {
+      this.#nextMs.set(name, nextMs);
+      this.#deadline = Math.min(this.#deadline, nextMs);
+      return;
+    }
+    if (now - nextMs <= graceMs()) {
+      record.handledMs = nextMs;
+      return this.#issue(name, { dueMs: nextMs, attempt: 1 }, now);
+    }
+    const { count, latestMs } = dueTimesBetween(next, record.handledMs, now);
+    const runs = record.plan.missed === "latest" || now - latestMs <= graceMs();
+    record.handledMs = latestMs;
+    this.#count(name, "missed", runs ? count - 1 : count);
+    if (runs) this.#issue(name, { dueMs: latestMs, attempt: 1 }, now);
+    else this.#schedule(name, now);
+  }
+
+  #issue(name: string, run: NonNullable<JobRecord["again"]>, now: number): void {
+    const record = this.#records.get(name)!;
+    const { epoch } = this.#options;
+    const { session } = this.#assigned.get(name)!;
+    const token = record.token = Math.max(record.token + 1, epoch);
+    assert(record.grant === undefined, "a job has one run at a time");
+    assert(!this.#nextMs.has(name), "a running job is not scheduled");
+    assert(!(token < epoch), "a run's token is at least its leader epoch");
+    record.again = undefined;
+    record.grant = { kind: "job", name, session, epoch, token, ...run };
+    record.issued = { token, member: this.#options.memberNameOf(session), atMs: now };
+    this.#save(name);
+    this.#offer(record.grant);
+  }
+
+  #replied(reply: Replied<RunGrant>, now: number): void {
+    const { grant, outcome, agoMs = 0, tookMs = 0, error } = reply;
+    const { name, dueMs, attempt } = grant;
+    const record = this.#records.get(name)!;
+    if (outcome !== "declined" && outcome !== "lost") {
+      this.#skip(grant, now - agoMs - tookMs, tookMs);
+    }
+    if (outcome === "busy") return this.#offer(grant);
+    record.grant = undefined;
+    if (outcome === "done") record.doneMs = now - agoMs;
+    if (outcome !== "declined") {
+      const run = { ...runOf(record, grant), outcome, durationMs: reply.tookMs, error };
+      record.runs = [run, ...record.runs ?? []].slice(0, MAX_RUNS);
+    }
+    if (outcome === "declined") record.again = { dueMs, attempt };
+    else if (outcome === "lost" && record.plan.retry) {
+      record.again = { dueMs, attempt: attempt + 1 };
+    } else this.#count(name, outcome, 1);
+    this.#save(name);
+    this.#schedule(name, now);
+  }
+
+  /**
+   * Counts the runs that fell due during a run. A delayed run is treated as if it had started on
+   * time, so a fast job catches up and a slow one falls no further behind. After an outage, runs
+   * that were due before the start count as missed instead.
+   */
+  #skip({ name, dueMs }: RunGrant, startedMs: number, tookMs: number): void {
+    const record = this.#records.get(name)!;
+    const next = this.#options.scheduleOf(record.plan);
+    const fromMs = startedMs - dueMs <= this.#options.graceMs() ? dueMs : startedMs;
+    if (next(record.handledMs) <= fromMs) return;
+    const { count, latestMs } = dueTimesBetween(next, record.handledMs, fromMs + tookMs);
+    record.handledMs = latestMs;
+    this.#count(name, "skipped", count);
+  }
+
+  #count(name: string, what: keyof JobRecord["counts"], count: number): void {
+    if (count === 0) return;
+    this.#records.get(name)!.counts[what] += count;
+    this.#save(name);
+    if (what !== "done" && what !== "failed") this.#warn(name, what);
+  }
+
+  #warn(name: string, what: keyof typeof WARNINGS): void {
+    this.#effects.push({ type: "warn", name, message: WARNINGS[what] });
+  }
+
+  #save(name: string): void {
+    const record = this.#records.get(name)!;
+    const value = { ...record, counts: { ...record.counts } };
+    this.#effects.push({ type: "save", key: PREFIX + name, value });
+  }
+
+  #offer(grant: RunGrant): void {
+    this.#effects.push({ type: "offer", grant, after: PREFIX + grant.name });
+  }
+}

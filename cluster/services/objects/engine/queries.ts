@@ -1,0 +1,64 @@
+/**
+ * The engine's side of the requests about objects that travel outside links.
+ *
+ * @module
+ */
+import { type LiveObjects, OBJECTS_SERVICE } from "../inventory.ts";
+import type { MemberRuntime } from "../../../member/member_runtime.ts";
+import { hasFeature } from "../../../coordination/core/features.ts";
+import type { Endpoint, Returned } from "../../../coordination/engine.ts";
+import { isNotServed } from "../../../../transport/protocols/negotiation.ts";
+import { jsonMethod, type Method } from "../../../../transport/rpc/method.ts";
+import type { UnreachableError } from "../../../../transport/transport.ts";
+
+/** The request lists partitions; the response lists those for which the gateway has sockets. */
+export const SOCKET_QUERY: Method<readonly number[], readonly number[]> = jsonMethod(
+  "objects-census",
+  "control",
+);
+
+export const OBJECT_QUERIES: Endpoint<ObjectQueries> = {
+  name: "object queries",
+  create: (runtime: MemberRuntime) => new ObjectQueries(runtime),
+  methods: { serve: "essential", askForSockets: "essential" },
+};
+
+/** Sends and serves the requests about objects that need no link. */
+export class ObjectQueries {
+  readonly #context: MemberRuntime;
+
+  constructor(runtime: MemberRuntime) {
+    this.#context = runtime;
+  }
+
+  /** Passes on the requests of owners, clients and operators, until the member has closed. */
+  serve(
+    withSockets: (partitions: readonly number[]) => Returned<readonly number[]>,
+    callObject: MemberRuntime["clients"]["callObject"],
+    kinds: LiveObjects["kinds"],
+    of: LiveObjects["of"],
+    forgetAlarms: LiveObjects["forgetAlarms"],
+  ): Promise<void> {
+    const { rpc, clients, watchers } = this.#context;
+    rpc.respond(SOCKET_QUERY, (partitions) => withSockets(partitions));
+    clients.callObject = callObject;
+    this.#context.services.get(OBJECTS_SERVICE, () => ({ kinds, of, forgetAlarms }));
+    return new Promise((resolve) => watchers.subscribe(() => {}, resolve));
+  }
+
+  /**
+   * A member that does not respond may have sockets: gateways rely on an owner waiting for them.
+   * The retry tells a broken stream from a process that has ended.
+   */
+  async askForSockets(addr: string, partitions: readonly number[]): Promise<readonly number[]> {
+    for (let attempt = 0; attempt < 2; attempt++) {
+      try {
+        return await this.#context.rpc.request(addr, SOCKET_QUERY, partitions);
+      } catch (error) {
+        if (isNotServed(error) || (error as Partial<UnreachableError>).refused) return [];
+      }
+    }
+    // Protocol 1 reports a member without objects like any other failure.
+    return !hasFeature(this.#context.state, "binaryRpc") ? [] : partitions;
+  }
+}

@@ -1,0 +1,48 @@
+import type { ClientResponse, ObjectRequest } from "../../../member/relay/protocol.ts";
+import { hasFeature } from "../../../coordination/core/features.ts";
+import { type Failure, failureOf, labelOf } from "../failures.ts";
+import type { ClusterError } from "../../../coordination/errors.ts";
+import { assertName, decodeOptional } from "../values.ts";
+import { bufferResponseOf, encodeError } from "../../../member/relay/errors.ts";
+import { orderText } from "../wire/late_calls.ts";
+import type { Message } from "../wire/messages.ts";
+import type { Gateway } from "./gateway.ts";
+import { PendingCall } from "./pending.ts";
+
+/** Keeps the result encoded. */
+class RelayedCall extends PendingCall {
+  override complete({ value }: Message<"result">): void {
+    this.resolve({ type: "result", value } satisfies ClientResponse);
+  }
+
+  override fail(reason: Failure | "late"): void {
+    if (reason === "late") this.resolve({ type: "late", value: "" } satisfies ClientResponse);
+    else super.fail(reason);
+  }
+}
+
+/** Makes the call of a client as one of this member. */
+export async function callForClient(
+  gateway: Gateway,
+  partition: number,
+  { kind, key, method, args, trace, order }: ObjectRequest,
+): Promise<ClientResponse> {
+  assertName("call an object", "kind", kind);
+  assertName("call an object", "key", key);
+  assertName("call an object", "method", method);
+  const { readers } = gateway;
+  const target = { partition, kind, key };
+  if (readers.state.restore !== undefined) throw failureOf(labelOf(target), "restoring", false);
+  const context = typeof trace === "string" && hasFeature(readers.state, "traceContext")
+    ? trace
+    : "";
+  const call = new RelayedCall(target, method, args.map(decodeOptional), readers, context);
+  if (order !== undefined) call.clientOrder = orderText(order);
+  gateway.route(target.partition).submit(call);
+  try {
+    return await call.promise as ClientResponse;
+  } catch (error) {
+    await bufferResponseOf(error);
+    return { type: "threw", ...encodeError(error), outcome: (error as ClusterError).outcome };
+  }
+}

@@ -1,0 +1,129 @@
+import { utf8Length } from "../../../../kit/pure/utf8_length.ts";
+import { ClusterError } from "../../../coordination/errors.ts";
+import { decodeValue, encodeValue } from "../../../store/values.ts";
+import { groupOf } from "../../../store/partition_data.ts";
+import { MIB } from "../limits.ts";
+import type { ObjectStorage } from "../types.ts";
+import { assertFits, assertName, sizeOf } from "../values.ts";
+import type { ActiveObject } from "./event.ts";
+import type { ObjectScope } from "./scope.ts";
+import type { OwnerServices } from "./services.ts";
+import type { WriteBarrier } from "./write_barrier.ts";
+import type { OwnedData } from "./owned_data.ts";
+
+const MAX_VALUE_BYTES = MIB;
+const MAX_OBJECT_BYTES = 16 * MIB;
+/** The keys of all entries that one change can delete. */
+const MAX_CLEARED_BYTES = 128 * MIB;
+const ENTRY_OVERHEAD_BYTES = 100;
+const APPENDED = /^#\d{15}$/;
+
+/** What storage needs of its activation. */
+export interface StorageHost extends Pick<ActiveObject, "assertActive"> {
+  readonly barrier: Pick<WriteBarrier, "write" | "growthBytes">;
+}
+
+/** The data of one activation: the stored entries, overlaid with its own writes. */
+export class ActivationStorage implements ObjectStorage {
+  readonly #activation: StorageHost;
+  readonly #services: OwnerServices;
+  readonly #data: OwnedData;
+  readonly #group: string;
+  readonly #encoded = new Map<string, string>();
+  #bytes = 0;
+  #lastAppended = 0;
+
+  constructor(slot: ObjectScope, activation: StorageHost, data: OwnedData) {
+    const { kind, key, services } = slot;
+    this.#services = services;
+    this.#activation = activation;
+    this.#data = data;
+    this.#group = groupOf("object", kind, key);
+    for (const [name, text] of slot.takeEntries()) {
+      this.#put(name, text, name.length + sizeOf(text));
+    }
+  }
+
+  get size(): number {
+    this.#activation.assertActive("read");
+    return this.#encoded.size;
+  }
+
+  get<V>(name: string): V | undefined {
+    this.#activation.assertActive("read");
+    const text = this.#encoded.get(name);
+    return text === undefined ? undefined : decodeValue(text) as V;
+  }
+
+  entries<V>(prefix = ""): IterableIterator<[name: string, value: V]> {
+    this.#activation.assertActive("read");
+    return [...this.#encoded].filter(([name]) => name.startsWith(prefix))
+      .sort(([a], [b]) => a < b ? -1 : 1).values()
+      .map(([name, text]): [string, V] => [name, decodeValue(text) as V]);
+  }
+
+  set(name: string, value: unknown): void {
+    const action = "store a value";
+    this.#activation.assertActive(action);
+    assertName(action, "name", name);
+    const text = encodeValue(value, this.#services.readers, 2 * MAX_VALUE_BYTES);
+    const bytes = sizeOf(text);
+    const addedBytes = name.length + bytes - this.#bytesOf(name);
+    assertFits(action, "it", bytes, MAX_VALUE_BYTES);
+    assertFits(action, "its object", this.#bytes + addedBytes, MAX_OBJECT_BYTES);
+    const { barrier } = this.#activation;
+    const growthBytes = addedBytes + (this.#encoded.has(name) ? 0 : this.#overheadBytes);
+    // A turn may use the room that it has freed, or a compaction would delete and then fail to store.
+    if (addedBytes > 0 && barrier.growthBytes + growthBytes > 0 && this.#data.isFull) {
+      this.#services.counts.failedWrites++;
+      const message =
+        `Cannot ${action} as a member with a replica of it is full: delete data, or add members`;
+      throw new ClusterError("full", message);
+    }
+    this.#put(name, text, addedBytes);
+    barrier.write(this.#group + name, text, growthBytes);
+  }
+
+  append(value: unknown): void {
+    const name = `#${String(this.#lastAppended + 1).padStart(15, "0")}`;
+    if (APPENDED.test(name)) return this.set(name, value);
+    throw new RangeError(`Cannot append a value as no name follows #${this.#lastAppended}`);
+  }
+
+  delete(name: string): void {
+    this.#activation.assertActive("delete a value");
+    const bytes = this.#bytesOf(name);
+    if (!this.#encoded.delete(name)) return;
+    this.#bytes -= bytes;
+    this.#activation.barrier.write(this.#group + name, null, -bytes - this.#overheadBytes);
+  }
+
+  clear(): void {
+    this.#activation.assertActive("delete values");
+    let bytes = this.#encoded.size * utf8Length(this.#group);
+    for (const name of this.#encoded.keys()) bytes += utf8Length(name) + 8;
+    if (bytes > MAX_CLEARED_BYTES) {
+      throw new ClusterError(
+        "tooLarge",
+        `Cannot delete ${this.#encoded.size} values at once as their keys exceed ${MAX_CLEARED_BYTES} bytes: delete some, await, and repeat`,
+      );
+    }
+    for (const name of this.#encoded.keys()) this.delete(name);
+  }
+
+  /** Roughly the memory of an entry beside its name and value. Its key is also in an index. */
+  get #overheadBytes(): number {
+    return ENTRY_OVERHEAD_BYTES + 2 * this.#group.length;
+  }
+
+  #bytesOf(name: string): number {
+    const text = this.#encoded.get(name);
+    return text === undefined ? 0 : name.length + sizeOf(text);
+  }
+
+  #put(name: string, text: string, addedBytes: number): void {
+    this.#encoded.set(name, text);
+    this.#bytes += addedBytes;
+    if (APPENDED.test(name)) this.#lastAppended = Math.max(this.#lastAppended, +name.slice(1));
+  }
+}

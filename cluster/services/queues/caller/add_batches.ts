@@ -1,0 +1,94 @@
+/**
+ * Merges consecutive adds with generated ids and the same key into one command. They then share a
+ * request, a log entry and a deduplication record.
+ *
+ * @module
+ */
+import type { CallSettings } from "../../../store/caller/call.ts";
+import type { RequestContext } from "../../../store/caller/member.ts";
+import type { CallStats } from "../../../store/stats.ts";
+import type { Add, AddRefusal } from "../core/commands.ts";
+import { sendCommand } from "./send.ts";
+import type { ServiceKey } from "../../../coordination/components.ts";
+
+const ADD_BATCHES: ServiceKey<AddBatches> = { name: "add batches" };
+
+/** The budget is checked once for a batch, so it must be small. */
+const MAX_BATCH_LENGTH = 16 * 1024;
+const MAX_BATCH_TASKS = 64;
+
+/** For each task of a batch, or `null` if all were added. */
+type Refusals = readonly (AddRefusal | null)[] | null;
+
+interface Batch {
+  readonly partition: number;
+  readonly key: string | undefined;
+  readonly stats: CallStats;
+  readonly adds: Add[];
+  readonly outcome: PromiseWithResolvers<Refusals>;
+  length: number;
+}
+
+/** The member's one instance. */
+export function addBatchesOf(context: RequestContext): AddBatches {
+  return context.services.get(ADD_BATCHES, () => new AddBatches(context));
+}
+
+/** Collects consecutive adds, and sends them as one command. */
+export class AddBatches {
+  readonly #context: RequestContext;
+  #open: Batch | undefined;
+
+  constructor(context: RequestContext) {
+    this.#context = context;
+  }
+
+  /** Resolves once the task is committed or refused. Needs protocol level 3. */
+  add(partition: number, add: Add, stats: CallStats, key?: string): Promise<AddRefusal | null> {
+    if (this.#open !== undefined && !fits(this.#open, partition, add, key)) this.flush();
+    if (this.#open === undefined) {
+      this.#open = { partition, key, stats, adds: [], outcome: Promise.withResolvers(), length: 0 };
+      this.#context.pacer.batch(this.flush);
+    }
+    const index = this.#open.adds.push(add) - 1;
+    this.#open.length += add.data.length;
+    return this.#open.outcome.promise.then((refusals) => refusals?.[index] ?? null);
+  }
+
+  /** The same in a command of its own, for a task with an id or a signal. */
+  async addAlone(partition: number, add: Add, settings: CallSettings): Promise<AddRefusal | null> {
+    this.flush();
+    return JSON.parse(await sendCommand(this.#context, partition, add, settings) ?? "null");
+  }
+
+  /** Sends the open batch, so that a later call does not overtake it. */
+  readonly flush = (): void => {
+    const batch = this.#open;
+    this.#open = undefined;
+    batch?.outcome.resolve(this.#send(batch));
+  };
+
+  async #send({ partition, key, adds, stats }: Batch): Promise<Refusals> {
+    const { queue, delayMs, attempts, backoffMs, priority } = adds[0]!;
+    const command = {
+      type: "addBatch",
+      queue,
+      names: adds.map(({ name }) => name),
+      delayMs,
+      attempts,
+      backoffMs,
+      priority,
+      data: adds.map(({ data }) => data),
+    } as const;
+    const settings = { stats, count: adds.length, isOrdered: key !== undefined };
+    return JSON.parse(await sendCommand(this.#context, partition, command, settings) ?? "null");
+  }
+}
+
+function fits(batch: Batch, partition: number, add: Add, key: string | undefined): boolean {
+  const first = batch.adds[0]!;
+  return batch.partition === partition && batch.length + add.data.length <= MAX_BATCH_LENGTH &&
+    batch.key === key && batch.adds.length < MAX_BATCH_TASKS &&
+    first.queue === add.queue && first.delayMs === add.delayMs && first.attempts === add.attempts &&
+    first.backoffMs === add.backoffMs && first.priority === add.priority;
+}

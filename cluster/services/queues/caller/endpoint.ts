@@ -1,0 +1,147 @@
+/**
+ * The engine's side of a queue's handle. Arguments are valid, and data is encoded.
+ *
+ * @module
+ */
+import { hasFeature } from "../../../coordination/core/features.ts";
+import type { Endpoint } from "../../../coordination/engine.ts";
+import type { CallOptions } from "../../../../kit/calls.ts";
+import type { RequestContext, StoreContext } from "../../../store/caller/member.ts";
+import { addBatchesOf } from "./add_batches.ts";
+import type { Add, Command, FailedPage, FoundTask, Query, TaskOutcome } from "../core/commands.ts";
+import { queueCountersOf } from "./counters.ts";
+import { type Policies, policiesOf } from "./policies.ts";
+import { addErrorOf } from "./responses.ts";
+import { outcomeOf } from "./results.ts";
+import { failedPage, sendCommand, sendQuery } from "./send.ts";
+
+interface Settings {
+  readonly signal?: AbortSignal | undefined;
+}
+
+export const QUEUES: Endpoint<QueueEndpoint> = {
+  name: "queues",
+  create: (context: StoreContext) => new QueueEndpoint(context),
+  methods: {
+    add: "request",
+    command: "request",
+    query: "request",
+    get: "request",
+    failedPage: "request",
+    outcome: "request",
+    configure: "request",
+    isPaused: "request",
+    declare: "notification",
+  },
+};
+
+/** The calls of queues that are operations of the store, for members and clients alike. */
+export class QueueOperations {
+  readonly #context: RequestContext;
+
+  constructor(context: RequestContext) {
+    this.#context = context;
+  }
+
+  /** Resolves to the id. @param isGenerated Whether no other task can have that id. */
+  async add(
+    partition: number,
+    command: Add,
+    id: string,
+    key: string | undefined,
+    isGenerated: boolean,
+    settings?: Settings,
+  ): Promise<string> {
+    const context = this.#context;
+    const { queue, onDuplicate } = command;
+    const signal = settings?.signal;
+    const stats = queueCountersOf(context).of(queue).adds;
+    stats.count++;
+    const isOrdered = key !== undefined || onDuplicate === "replace";
+    const isBatched = isGenerated && onDuplicate !== "replace" && signal === undefined &&
+      hasFeature(context.data, "addBatches");
+    const batches = addBatchesOf(context);
+    const refusal =
+      await (isBatched
+        ? batches.add(partition, command, stats, key)
+        : batches.addAlone(partition, command, { signal, stats, isOrdered }));
+    if (refusal === null) return id;
+    const error = addErrorOf(refusal, queue, id);
+    stats.addFailure(error);
+    throw error;
+  }
+
+  command(partition: number, command: Command, settings: Settings): Promise<string | null> {
+    return sendCommand(this.afterAdds(), partition, command, settings);
+  }
+
+  /** Resolves to the results of the partitions that have tasks of the queue. */
+  async query<Part>(query: Query, { signal }: Settings): Promise<readonly Part[]> {
+    const context = this.afterAdds();
+    const results = await Promise.all(
+      context.state.partitions.map((_, partition) =>
+        sendQuery<Part>(context, partition, query, signal)
+      ),
+    );
+    return results.filter((result) => result !== undefined);
+  }
+
+  get(
+    partition: number,
+    queue: string,
+    name: string,
+    { signal }: Settings,
+  ): Promise<FoundTask | undefined> {
+    return sendQuery(this.afterAdds(), partition, { type: "get", queue, name }, signal);
+  }
+
+  failedPage(
+    queue: string,
+    partition: number,
+    cursor: number,
+    { signal }: Settings,
+  ): Promise<FailedPage> {
+    return failedPage(this.afterAdds(), queue, partition, cursor, signal);
+  }
+
+  /** Sends the open batch, so that no later call overtakes it. */
+  protected afterAdds(): RequestContext {
+    addBatchesOf(this.#context).flush();
+    return this.#context;
+  }
+}
+
+/** Serves the calls that a member's application makes on its queues. */
+export class QueueEndpoint extends QueueOperations {
+  readonly #context: StoreContext;
+
+  constructor(context: StoreContext) {
+    super(context);
+    this.#context = context;
+  }
+
+  outcome(
+    task: Parameters<typeof outcomeOf>[1],
+    maxWaitMs: number | undefined,
+    { signal }: Required<CallOptions>,
+  ): Promise<TaskOutcome> {
+    return outcomeOf(this.#context, task, signal, maxWaitMs);
+  }
+
+  configure(...args: Parameters<Policies["commit"]>): Promise<void> {
+    this.afterAdds();
+    return policiesOf(this.#context).commit(...args);
+  }
+
+  async isPaused(queue: string, { signal }: Settings): Promise<boolean> {
+    const context = this.#context;
+    this.afterAdds();
+    // After a commit, this member's state is current.
+    await context.propose({ type: "advance", past: 0 }, signal);
+    return policiesOf(context).recordOf(queue)?.paused === true;
+  }
+
+  declare(...args: Parameters<Policies["declare"]>): void {
+    policiesOf(this.#context).declare(...args);
+  }
+}

@@ -1,0 +1,101 @@
+/**
+ * The heartbeats of a client's workers, which count them in a member's metrics and fetch the leaders.
+ *
+ * @module
+ */
+import type { RelayedCommand, RelayRequest, WorkerIdentity } from "../engine/worker_relay.ts";
+import type { Clock } from "../../../../kit/clock.ts";
+import { type Logger, LogThrottle } from "../../../../kit/logger.ts";
+import { pauseAtMost } from "../../../../kit/scheduling/clock_waits.ts";
+
+const INTERVAL_MS = 1_000;
+const LOG_INTERVAL_MS = 30_000;
+
+/** Options of {@link Heartbeats}. */
+export interface HeartbeatsOptions {
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly send: (request: Exclude<RelayRequest, RelayedCommand>) => Promise<string>;
+}
+
+/** A worker that sends heartbeats. */
+export interface HeartbeatSource {
+  readonly identity: WorkerIdentity;
+  /** Ends its heartbeats. */
+  readonly signal: AbortSignal;
+  /** Gets the same array for as long as the leaders are the same. */
+  readonly received: (leaders: readonly number[]) => void;
+}
+
+/** After a worker's first heartbeat, it shares one request a second with the others. */
+export class Heartbeats {
+  readonly #options: HeartbeatsOptions;
+  readonly #throttle = new LogThrottle(LOG_INTERVAL_MS);
+  readonly #workers = new Set<HeartbeatSource>();
+  /** Aborts when the last worker has left. */
+  #running: AbortController | undefined;
+  #leaders: { readonly text: string; readonly sessions: readonly number[] } | undefined;
+
+  constructor(options: HeartbeatsOptions) {
+    this.#options = options;
+  }
+
+  async keepAlive(worker: HeartbeatSource): Promise<void> {
+    const { signal } = worker;
+    while (!signal.aborted && !await this.#sendAlone(worker)) {
+      await pauseAtMost(this.#options.clock, INTERVAL_MS, signal);
+    }
+    if (signal.aborted) return;
+    this.#workers.add(worker);
+    signal.addEventListener("abort", () => {
+      this.#workers.delete(worker);
+      if (this.#workers.size > 0) return;
+      this.#running?.abort();
+      this.#running = undefined;
+    });
+    if (this.#running === undefined) {
+      await this.#run((this.#running = new AbortController()).signal);
+    }
+  }
+
+  async #run(signal: AbortSignal): Promise<void> {
+    for (;;) {
+      await pauseAtMost(this.#options.clock, INTERVAL_MS, signal);
+      if (signal.aborted) return;
+      if (this.#workers.size > 1 && await this.#sendTogether()) continue;
+      await Promise.all(
+        [...this.#workers].map((worker) => this.#sendAlone(worker)),
+      );
+    }
+  }
+
+  /** A member of release 0.4.0 or earlier rejects this request. */
+  async #sendTogether(): Promise<boolean> {
+    try {
+      const workers = [...this.#workers].map(({ identity }) => identity);
+      const leaders = this.#parse(await this.#options.send({ kind: "heartbeats", workers }));
+      for (const { received } of this.#workers) received(leaders);
+      return true;
+    } catch {
+      return false;
+    }
+  }
+
+  async #sendAlone({ identity, signal, received }: HeartbeatSource): Promise<boolean> {
+    const { clock, logger, send } = this.#options;
+    try {
+      received(this.#parse(await send({ kind: "heartbeat", ...identity })));
+      return true;
+    } catch (error) {
+      if (!signal.aborted && this.#throttle.pass("heartbeat", clock.now()) !== undefined) {
+        logger.warn("no member serves this worker; trying again", { queue: identity.queue, error });
+      }
+      return false;
+    }
+  }
+
+  #parse(text: string): readonly number[] {
+    if (this.#leaders?.text !== text) this.#leaders = { text, sessions: JSON.parse(text) };
+    return this.#leaders.sessions;
+  }
+}

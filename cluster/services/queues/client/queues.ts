@@ -1,0 +1,80 @@
+import type { CallOptions } from "../../../../kit/calls.ts";
+import { pause } from "../../../../kit/scheduling/clock_waits.ts";
+import type { TaskOutcome } from "../core/commands.ts";
+import { parseTaskName } from "../core/records.ts";
+import { type QueueEndpoint, QueueOperations } from "../caller/endpoint.ts";
+import { POLICY_GATE } from "../caller/policies.ts";
+import { isOutage } from "../caller/responses.ts";
+import type { TaskAddress } from "../caller/results.ts";
+import type { ClientEngine } from "../../../client/data/caller.ts";
+import type { SafeRequest } from "../../../client/data/requests.ts";
+import type { Served } from "../../../client/data/session.ts";
+
+const RETRY_MS = 250;
+
+/** The remote endpoint of queues. A member executes the calls that need the control plane or a long poll. */
+export class ClientQueues extends QueueOperations {
+  readonly #engine: ClientEngine;
+
+  constructor(engine: ClientEngine) {
+    super(engine);
+    this.#engine = engine;
+    engine.services.get(POLICY_GATE, () => engine.policies);
+  }
+
+  async outcome(
+    { queue, name }: Omit<TaskAddress, "partition">,
+    _maxWaitMs: undefined,
+    options: CallOptions,
+  ): Promise<TaskOutcome> {
+    const { clock, session } = this.#engine;
+    const waitMs = session.context.settings.timeoutMs / 4;
+    const call = { method: "result", ...parseTaskName(name), waitMs } as const;
+    for (;;) {
+      const outcome = await this.#call<TaskOutcome>({ type: "queue", queue, call }, options).catch(
+        (error) => {
+          if (!isOutage(error)) throw error;
+        },
+      );
+      if (!outcome) await pause(clock, RETRY_MS, options.signal);
+      else if (outcome[0] !== "pending") return outcome;
+    }
+  }
+
+  configure(
+    ...[, { name, paused }, options]: Parameters<QueueEndpoint["configure"]>
+  ): Promise<void> {
+    const call = { method: paused ? "pause" : "resume" } as const;
+    return this.#call(
+      { type: "queue", queue: name, call, order: this.#engine.order.next() },
+      options,
+    );
+  }
+
+  isPaused(queue: string, options: CallOptions): Promise<boolean> {
+    return this.#call({ type: "queue", queue, call: { method: "isPaused" } }, options);
+  }
+
+  /** Makes a request after the queue's earlier adds and its policy, and decodes the result. */
+  async send<Value>(
+    queue: string,
+    { signal }: CallOptions,
+    request: () => Promise<Served>,
+  ): Promise<Value> {
+    this.afterAdds();
+    const { value } = await this.#engine.policies.whenInForce(queue, { signal }, request);
+    return value === "" ? undefined as Value : JSON.parse(value);
+  }
+
+  #call<Value>(
+    request: SafeRequest & { readonly type: "queue" },
+    options: CallOptions,
+  ): Promise<Value> {
+    const { signal } = options;
+    return this.send(
+      request.queue,
+      options,
+      () => this.#engine.session.request(request, { signal }),
+    );
+  }
+}

@@ -1,0 +1,87 @@
+import { Heap } from "../../../../kit/pure/heap.ts";
+import { type Backlog, KEYED, KEYLESS } from "./commands.ts";
+import type { KeyLine } from "./key_line.ts";
+import { isMoreUrgent, type Task } from "./task.ts";
+
+const linePrecedes = (a: KeyLine, b: KeyLine): boolean =>
+  a.priority === b.priority ? a.turn < b.turn : a.priority > b.priority;
+
+/**
+ * The tasks that can be claimed, highest priority first. Within a priority, keys take turns, tasks
+ * without a key go oldest first, and the two kinds alternate. Turns are not stored: a new leader begins a new round.
+ */
+export class ReadyTasks {
+  isTurnOfKeys: boolean = false;
+  readonly #keyless = new Heap(isMoreUrgent);
+  readonly #lines = new Heap(linePrecedes);
+  /** The number of ready tasks for each priority other than 0. */
+  readonly #counts = new Map<number, number>();
+  #defaultCount = 0;
+  #lastTurn = 0;
+
+  get first(): Task | undefined {
+    const task = this.#keyless.first, line = this.#lines.first;
+    if (task === undefined || line === undefined) return task ?? line?.offered;
+    const isKeyFirst = line.priority === task.priority
+      ? this.isTurnOfKeys
+      : line.priority > task.priority;
+    return isKeyFirst ? line.offered : task;
+  }
+
+  /** The kinds of tasks that have the highest priority. */
+  get kinds(): number {
+    const keyless = this.#keyless.first?.priority ?? -Infinity;
+    const keyed = this.#lines.first?.priority ?? -Infinity;
+    return (keyless >= keyed ? KEYLESS : 0) | (keyed >= keyless ? KEYED : 0);
+  }
+
+  /** There must be a task. */
+  get backlog(): Backlog {
+    const { kinds } = this;
+    const { priority, timeMs } = kinds === KEYED ? this.first! : this.#keyless.first!;
+    const count = priority === 0 ? this.#defaultCount : this.#counts.get(priority)!;
+    return priority === 0 && kinds === KEYLESS ? [count, timeMs] : [count, timeMs, priority, kinds];
+  }
+
+  /** The time of the oldest task, for metrics. With keys or priorities this takes linear time. */
+  get sinceMs(): number {
+    let sinceMs = this.#keyless.first?.timeMs ?? Infinity;
+    for (const { offered } of this.#lines.items) sinceMs = Math.min(sinceMs, offered!.timeMs);
+    if (this.#counts.size === 0) return sinceMs;
+    for (const { timeMs } of this.#keyless.items) sinceMs = Math.min(sinceMs, timeMs);
+    return sinceMs;
+  }
+
+  /** For a task without a key. */
+  add(task: Task): void {
+    this.#keyless.add(task);
+    this.#count(task.priority, 1);
+  }
+
+  delete(task: Task): void {
+    this.#keyless.delete(task);
+    this.#count(task.priority, -1);
+  }
+
+  /** Sets or withdraws the task of a key. With another task, the key goes behind all others. */
+  offer(line: KeyLine, task: Task | undefined): void {
+    if (line.offered !== undefined) {
+      if (line.offered === task && line.priority === task.priority) return;
+      this.#lines.delete(line);
+      this.#count(line.priority, -1);
+    }
+    line.offered = task;
+    if (task === undefined) return;
+    line.priority = task.priority;
+    line.turn = ++this.#lastTurn;
+    this.#lines.add(line);
+    this.#count(line.priority, 1);
+  }
+
+  #count(priority: number, change: number): void {
+    if (priority === 0) return void (this.#defaultCount += change);
+    const count = (this.#counts.get(priority) ?? 0) + change;
+    if (count === 0) this.#counts.delete(priority);
+    else this.#counts.set(priority, count);
+  }
+}

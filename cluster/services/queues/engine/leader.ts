@@ -1,0 +1,345 @@
+/**
+ * Drives the queues of the partitions that this member leads: it loads their indexes, lets delayed
+ * tasks come due, wakes workers, and recovers the tasks of members that have stopped.
+ *
+ * @module
+ */
+import { setMaxListeners } from "node:events";
+import { hasFeature } from "../../../coordination/core/features.ts";
+import type { State } from "../../../coordination/core/state.ts";
+import {
+  type Hosted,
+  type LedPartition,
+  ProcedureHost,
+  type ProcedureKind,
+  serveProcedure,
+} from "../../../member/procedures/procedure_host.ts";
+import { detached } from "../../../../kit/context.ts";
+import { pauseAtMost } from "../../../../kit/scheduling/clock_waits.ts";
+import type { StoreContext } from "../../../store/caller/member.ts";
+import { TASKS } from "../../../store/core/keys.ts";
+import type { Procedure } from "../../../store/core/procedure.ts";
+import { THRESHOLDS } from "../../../store/core/thresholds.ts";
+import { ALL_DATA } from "../../../store/memory/budget.ts";
+import type { PartitionLeader } from "../../../store/server/partition_leader.ts";
+import { type Command, decodeCommand, type Query, type Report } from "../core/commands.ts";
+import { loadTasks } from "../core/load.ts";
+import { abortedResultOf, smallerReports } from "../core/oversized.ts";
+import { PartitionQueues } from "../core/partition_queues.ts";
+import { evaluateGet, evaluateQuery, evaluateResult, withData } from "../core/queries.ts";
+import { stateKey, taskKey, type TaskState } from "../core/records.ts";
+import { failureOf } from "../caller/failures.ts";
+import {
+  type LedQueue,
+  QUEUE_SERVICE,
+  type QueueLeader,
+  type Ready,
+  WATCH,
+  type Watch,
+} from "../caller/method.ts";
+import { policiesOf } from "../caller/policies.ts";
+import { Recovery } from "./recovery.ts";
+import { ENDED, ResultWaiters, type TaskAddress } from "../caller/results.ts";
+import { isOutage } from "../caller/responses.ts";
+import { sendCommand } from "../caller/send.ts";
+import { traceOf, withoutMessage } from "../caller/trace.ts";
+import { Watches } from "./watches.ts";
+import { runStep } from "../../../../kit/faults.ts";
+
+/** Timers do not follow the wall clock, so due times are checked at least this often. */
+const MAX_TIMER_MS = 1_000;
+/** A queue lets this many tasks come due in one partition and turn of the event loop. */
+const MAX_PROMOTED = 1_024;
+const RETRY_MS = 50;
+
+const KIND: ProcedureKind = {
+  group: TASKS,
+  loadSubject: "loading tasks",
+  callSubject: "a command of a queue",
+  // Workers send no command to a partition before its leader has announced a task.
+  isEager: true,
+};
+
+interface Led extends LedPartition {
+  readonly queues: PartitionQueues;
+  /** The queues with an `expire` in flight. */
+  readonly expiring: Set<string>;
+}
+
+/** Returns the member's queue leader, created on first use. */
+export function queueLeaderOf(context: StoreContext): QueueLeader {
+  return context.services.get(QUEUE_SERVICE, () => createLeader(context));
+}
+
+/** Lets a member lead tasks, even if its program uses no queue. */
+export function serveQueues(context: StoreContext): void {
+  context.rpc.respond(WATCH, (request) => queueLeaderOf(context).watch(request));
+  serveProcedure(context, KIND, QUEUE_SERVICE, createLeader);
+}
+
+function createLeader(context: StoreContext): QueueLeader {
+  return detached(() => new Leader(context));
+}
+
+class Leader implements QueueLeader {
+  readonly host: ProcedureHost<Led & Hosted>;
+  readonly #context: StoreContext;
+  /** These leaders take one task in a step, since a step that took as many as it could was aborted. */
+  readonly #singleStepping = new WeakSet<PartitionLeader>();
+  readonly #watches: Watches;
+  readonly #closed = new AbortController();
+  readonly #recovery: Recovery;
+  readonly #waiters: ResultWaiters;
+  #records: State["queues"];
+  #timerDueMs = Infinity;
+  #cancelTimer: (() => void) | undefined;
+
+  constructor(context: StoreContext) {
+    this.#context = context;
+    this.#watches = new Watches(context.clock, context.local.leaseMs);
+    setMaxListeners(0, this.#closed.signal);
+    this.#recovery = new Recovery(context, this.#closed.signal);
+    this.#waiters = new ResultWaiters(context.clock, context.local.leaseMs);
+    context.rpc.respond(ENDED, (task) => this.#ended(task));
+    context.watchers.subscribe(() => this.#checkPolicies(), () => this.#close());
+    this.host = new ProcedureHost(context, KIND, (led) => this.#load(led));
+  }
+
+  get queues(): readonly LedQueue[] {
+    const indexes = [...this.host.values()].flatMap(({ queues }) => [...queues.indexes.values()]);
+    return [...Map.groupBy(indexes, ({ queue }) => queue)].map(([name, parts]) => {
+      const sum = { name, bytes: 0, waiting: 0, delayed: 0, active: 0, failed: 0 };
+      let sinceMs = Infinity;
+      for (const { counts, bytes, ready, suspects } of parts) {
+        sum.bytes += bytes;
+        sum.waiting += counts.waiting;
+        sum.delayed += counts.delayed;
+        sum.active += counts.active;
+        sum.failed += counts.failed;
+        sinceMs = Math.min(sinceMs, ready.sinceMs, suspects.sinceMs);
+      }
+      return { ...sum, readySinceMs: sinceMs < Infinity ? sinceMs : undefined };
+    });
+  }
+
+  lastFailureOf(queue: string): ReturnType<QueueLeader["lastFailureOf"]> {
+    let atMs = -Infinity, text: string | null = null;
+    for (const { queues, leader } of this.host.values()) {
+      const task = queues.indexes.get(queue)?.latestFailed;
+      if (task === undefined || task.timeMs <= atMs) continue;
+      atMs = task.timeMs;
+      text = leader.core.tail.get(stateKey(queue, task.name)).text;
+    }
+    if (text === null) return undefined;
+    const { error = "", details }: TaskState = JSON.parse(text);
+    return { atMs, trace: traceOf(failureOf(error, details), withoutMessage) };
+  }
+
+  watch(request: Watch): Promise<Ready | null> {
+    const isServed = request.session === this.#context.local.session &&
+      !this.#closed.signal.aborted;
+    return isServed ? this.#watches.watch(request) : Promise.resolve(null);
+  }
+
+  *#load({ partition, leader, isCurrent }: LedPartition): Generator<number, Led & Hosted> {
+    const queues = new PartitionQueues(
+      leader.epoch,
+      (key) => leader.core.tail.get(key).text,
+      policiesOf(this.#context).recordOf,
+    );
+    yield* loadTasks(leader.replica.entries, queues);
+    const led = { partition, leader, isCurrent, queues, expiring: new Set<string>() };
+    return {
+      ...led,
+      procedure: this.#procedureOf(led),
+      start: () => {
+        for (const queue of queues.indexes.keys()) this.#publish(led, queue);
+        // The other tasks can run without the recovery, so its error must not fail the load.
+        runStep(
+          () => this.#recovery.add(partition, queues, isCurrent),
+          (error) => this.#context.tolerate("recovering tasks", error),
+        );
+      },
+      close: () => {
+        this.#recovery.delete(partition);
+        for (const queue of queues.indexes.keys()) {
+          this.#watches.update(queue, partition, undefined);
+        }
+        if (queues.indexes.size > 0) this.#waiters.checkAll();
+      },
+      describe({ text }) {
+        const { queue, type } = decodeCommand(text!)!;
+        return { queue, type };
+      },
+    };
+  }
+
+  #procedureOf(led: Led): Procedure {
+    const { data } = this.#context;
+    const { queues, leader } = led;
+    const { tail } = leader.core;
+    const maxTasks = this.#singleStepping.has(leader) ? 1 : Infinity;
+    const { isAbandoned } = this.#recovery;
+    return {
+      call: ({ text }, { wallMs }, isFull) => {
+        const command = decodeCommand(text ?? "");
+        if (command === undefined || command.type === "renew" || isQuery(command)) {
+          return { writes: [], result: null };
+        }
+        const outcome = queues.step(command, {
+          wallMs: Math.floor(wallMs),
+          queueBytes: data.replicas.usage.bytesOfQueue(command.queue),
+          keepsDetails: hasFeature(data, "failureDetails"),
+          marksSuspects: hasFeature(data, "suspectTasks"),
+          acceptsFinalReports: hasFeature(data, "unrecoverableErrors"),
+          isFull,
+          share: this.#shareOf(led),
+          budgetBytes: data.replicas.maxBytes,
+          maxTasks,
+          isAbandoned,
+        });
+        this.#publish(led, command.queue);
+        this.#recovery.executed(command);
+        this.#waiters.written(outcome.writes);
+        return outcome;
+      },
+      abort: ({ text }, thrown) =>
+        this.#abort(led, decodeCommand(text!) as Command, thrown !== undefined),
+      grows({ text }) {
+        const command = decodeCommand(text ?? "");
+        return command?.type === "add" ? queues.grows(command) : command?.type === "addBatch";
+      },
+      budgetKeyOf({ key, text }) {
+        const command = decodeCommand(text ?? "");
+        return command === undefined ? key : taskKey(command.queue, "");
+      },
+      respond({ text }, result) {
+        const command = result.startsWith("[") ? decodeCommand(text ?? "") : undefined;
+        return command?.type === "claim" ? withData(tail, command.queue, result) : result;
+      },
+      query: ({ text }, { wallMs }) => {
+        const query = decodeCommand(text ?? "");
+        if (query?.type === "result") {
+          return JSON.stringify(evaluateResult(tail, queues, query, wallMs));
+        }
+        if (query?.type === "get") {
+          return JSON.stringify(evaluateGet(tail, queues, query, wallMs)) ?? null;
+        }
+        const index = query && queues.indexes.get(query.queue);
+        if (query?.type === "renew") return JSON.stringify(this.#recovery.renew(index, query));
+        return index && isQuery(query) ? JSON.stringify(evaluateQuery(tail, index, query)) : null;
+      },
+    };
+  }
+
+  #abort({ partition, leader }: Led, command: Command, hasThrown: boolean): string {
+    const { type, queue } = command;
+    const isDivisible = type === "claim" || type === "expire" || type === "recover";
+    if (isDivisible) this.#singleStepping.add(leader);
+    for (const report of smallerReports(command, hasThrown)) {
+      detached(() => this.#repeat(partition, queue, report)).catch((error) =>
+        this.#context.tolerate("reporting a task", error)
+      );
+    }
+    const reportsFailure = hasThrown && hasFeature(this.#context.data, "commandFailures");
+    return JSON.stringify(abortedResultOf(command, reportsFailure));
+  }
+
+  /** If this member stops first, the next leader finds that no worker holds the claim. */
+  async #repeat(partition: number, queue: string, report: Report): Promise<void> {
+    const command = { type: "report", queue, reports: [report] } as const;
+    do await pauseAtMost(this.#context.clock, RETRY_MS, this.#closed.signal); while (
+      await sendCommand(this.#context, partition, command).then(() => false, isOutage)
+    );
+  }
+
+  #ended(task: TaskAddress): boolean | Promise<boolean> {
+    const led = this.host.get(task.partition);
+    if (led === undefined) return false;
+    return this.#waiters.wait(task, () => {
+      const status = led.queues.indexes.get(task.queue)?.tasks.get(task.name)?.status;
+      return status === undefined || status === "failed" || !led.isCurrent();
+    });
+  }
+
+  /** Returns the share of the fullest member with a replica. The others report only whether their budget and their reserve are used up. */
+  #shareOf({ leader }: Led): number {
+    const { usage, maxBytes } = this.#context.data.replicas;
+    let share = (usage.pinnedBytes + usage.uncommittedBytes) / maxBytes;
+    for (const { full, large } of leader.limits.reports) {
+      if (full.includes(ALL_DATA)) {
+        share = Math.max(share, large === undefined ? THRESHOLDS.exhausted : THRESHOLDS.full);
+      }
+    }
+    return share;
+  }
+
+  /** The clock that commands are evaluated with. */
+  get #wallMs(): number {
+    return this.#context.data.expiryClock.wallMs;
+  }
+
+  #publish({ partition, queues, expiring }: Led, queue: string): void {
+    const index = queues.indexes.get(queue);
+    index?.configure(queues.recordOf(queue));
+    this.#watches.update(queue, partition, index);
+    if (index === undefined) return;
+    const dueMs = Math.min(index.nextDueMs, expiring.has(queue) ? Infinity : index.nextExpiryMs);
+    if (dueMs >= this.#timerDueMs || this.#closed.signal.aborted) return;
+    const wallMs = this.#wallMs;
+    const waitMs = Math.max(0, Math.min(dueMs - wallMs, MAX_TIMER_MS));
+    this.#timerDueMs = Math.min(dueMs, wallMs + waitMs);
+    this.#cancelTimer?.();
+    this.#cancelTimer = this.#context.clock.setTimer(Math.ceil(waitMs), this.#promote);
+  }
+
+  readonly #promote = (): void => {
+    if (this.#closed.signal.aborted) return;
+    const { expiryClock } = this.#context.data;
+    const { expiryMs: wallMs } = expiryClock.now(false);
+    if (wallMs === -Infinity) return expiryClock.afterCheck(this.#promote);
+    expiryClock.check();
+    this.#timerDueMs = Infinity;
+    for (const led of this.host.values()) {
+      for (const index of led.queues.indexes.values()) {
+        if (index.pace && this.#shareOf(led) < THRESHOLDS.paceLargeQueues) index.pace = undefined;
+        index.promote(wallMs, MAX_PROMOTED);
+        if (index.nextExpiryMs <= wallMs) this.#expire(led, index.queue).catch(this.#context.fail);
+        // The `expire` may have been aborted, which leaves these indexes wrong.
+        if (!led.isCurrent()) break;
+        this.#publish(led, index.queue);
+      }
+    }
+  };
+
+  async #expire(led: Led, queue: string): Promise<void> {
+    if (led.expiring.has(queue)) return;
+    led.expiring.add(queue);
+    await sendCommand(this.#context, led.partition, { type: "expire", queue }).catch(() => {});
+    // Spaces the retries, and lets tasks that expire close together share a command.
+    await pauseAtMost(this.#context.clock, RETRY_MS, this.#closed.signal);
+    led.expiring.delete(queue);
+    if (led.isCurrent()) this.#publish(led, queue);
+  }
+
+  #checkPolicies(): void {
+    const previous = this.#records;
+    this.#records = this.#context.state.queues;
+    if (this.#records === previous) return;
+    for (const led of this.host.values()) {
+      for (const queue of led.queues.indexes.keys()) this.#publish(led, queue);
+    }
+  }
+
+  #close(): void {
+    this.#closed.abort();
+    this.#cancelTimer?.();
+    this.#watches.close();
+    this.#waiters.close();
+  }
+}
+
+function isQuery(command: Command | Query): command is Query {
+  return command.type === "stats" || command.type === "failed" || command.type === "find" ||
+    command.type === "result" || command.type === "get";
+}

@@ -1,0 +1,64 @@
+import { hasFeature } from "../../../coordination/core/features.ts";
+import { memberOf, type State } from "../../../coordination/core/state.ts";
+import { Isolation } from "../core/isolation.ts";
+import { policiesOf } from "../caller/policies.ts";
+import { sendCommand } from "../caller/send.ts";
+import { HAS_CLAIMED } from "./silent_members.ts";
+import { WatchBatches } from "../worker/watch_batches.ts";
+import { leadersOf, sendWatch, type WorkerHost } from "../worker/worker_host.ts";
+import type { StoreContext } from "../../../store/caller/member.ts";
+
+/** Creates the host of all workers of a member. */
+export function memberHost(context: StoreContext, stopped: AbortSignal): WorkerHost {
+  const { clock, local, logger, monitor, wallMs, defer, application, pacer, fail, tolerate } =
+    context;
+  let lastClaimId = 0;
+  let firstSession = Infinity;
+  let known: { readonly state: State; readonly leaders: readonly number[] } | undefined;
+  context.rpc.respond(HAS_CLAIMED, (session) => session >= firstSession);
+  return {
+    clock,
+    wallMs,
+    defer,
+    logger,
+    application,
+    pacer,
+    fail,
+    stopped,
+    isolation: new Isolation(),
+    sessionLeaseMs: local.leaseMs,
+    // A leader rejects a request once a later one of the same member shows that it was given up.
+    lateClaimMs: 0,
+    get canClaim() {
+      const { state } = context;
+      return hasFeature(state, "queues") && state.restore === undefined && local.holdsLease &&
+        !application?.blockedMs;
+    },
+    get leaders() {
+      const { state } = context;
+      if (known?.state !== state) known = { state, leaders: leadersOf(state) };
+      return known.leaders;
+    },
+    nextClaim() {
+      const { state, local: { session, member } } = context;
+      const addr = memberOf(state, member)?.addr;
+      firstSession = Math.min(firstSession, session);
+      const survives = hasFeature(state, "claimsSurviveOutages")
+        ? "outages"
+        : hasFeature(state, "claimLeases")
+        ? "blocking"
+        : "nothing";
+      return { session, id: ++lastClaimId, survives, addr };
+    },
+    canReportInClaim: (queue) =>
+      hasFeature(context.state, "claimsWithReports") && !policiesOf(context).holdsCalls(queue),
+    coverOf(session) {
+      if (local.session === session && local.holdsLease) {
+        return Math.max(0, local.leaseExpiresMs - clock.now());
+      }
+      return monitor.exits.has(session) ? "exited" : 0;
+    },
+    watch: new WatchBatches((request) => sendWatch(context, request), defer, tolerate).watch,
+    send: (partition, command) => sendCommand(context, partition, command),
+  };
+}

@@ -1,0 +1,143 @@
+/**
+ * The operator's commands for queues. The member loads them with the first.
+ *
+ * @module
+ */
+import { assertName } from "./caller/arguments.ts";
+import { queueClientOf } from "./caller/queue_calls.ts";
+import type { FailedPage, FoundTask } from "./core/commands.ts";
+import { parseKey, parseTaskName, placementOf, taskKey } from "./core/records.ts";
+import { encodeData } from "./caller/data.ts";
+import { failureOf } from "./caller/failures.ts";
+import { failedPage, sendCommand, sendQuery } from "./caller/send.ts";
+import { traceOf } from "./caller/trace.ts";
+import { restoring } from "../../store/caller/failures.ts";
+import type { StoreContext, StoreHost } from "../../store/caller/member.ts";
+import { listEntries } from "../../store/caller/prefix_calls.ts";
+import { nextTurn, pages } from "../../store/caller/scans.ts";
+import { END_CURSOR } from "../../store/table/table.ts";
+import type {
+  EncodedFailedTask,
+  EncodedTask,
+  QueueRequest,
+} from "../../member/operator/protocol.ts";
+import type { Engine } from "../../coordination/engine.ts";
+
+const ACTION = "execute the command";
+const CONCURRENT_RETRIES = 128;
+
+/** Yields the results of a request. */
+export async function* executeOnQueue(
+  request: QueueRequest,
+  host: Omit<StoreHost<StoreContext & Engine>, "onStart">,
+  signal: AbortSignal,
+): AsyncGenerator<unknown> {
+  const { queue } = request;
+  const context = host.running(ACTION);
+  assertName(ACTION, "the name of a queue", queue);
+  if (context.state.restore !== undefined) throw restoring(ACTION);
+  const fetch = (partition: number, cursor: number) =>
+    failedPage(context, queue, partition, cursor, signal);
+  switch (request.type) {
+    case "retryTask":
+    case "removeTask": {
+      const method = request.type === "retryTask" ? "retry" : "remove";
+      return yield await queueClientOf(queue, host)[method](request.id, { key: request.key });
+    }
+    case "retryFailed":
+      for (const partition of context.state.partitions.keys()) {
+        yield await retryFailed(context, queue, partition, signal);
+      }
+      return;
+    case "failedTask":
+      assertName(ACTION, "'id'", request.id);
+      for await (const { tasks } of pages(context, fetch)) {
+        for (const task of tasks) {
+          const { id, key } = parseTaskName(task.name);
+          if (id === request.id && key === (request.key ?? key)) yield encodeFailedTask(task);
+        }
+        await nextTurn(context);
+      }
+      return;
+    case "tasks": {
+      let left = request.limit;
+      for await (const entries of listEntries(context, taskKey(queue, ""), signal)) {
+        for (const [key] of entries) {
+          if (!(left > 0)) return yield null;
+          const { name } = parseKey(key);
+          const partition = host.partition(placementOf(name));
+          const task = await sendQuery<FoundTask>(
+            context,
+            partition,
+            { type: "get", queue, name },
+            signal,
+          );
+          if (task === undefined || task.state === "done") continue;
+          const { state, data: text, attempts, addedMs, dueMs } = task;
+          yield {
+            ...parseTaskName(name),
+            state,
+            text,
+            attempts,
+            addedMs,
+            dueMs,
+          } satisfies EncodedTask;
+          left--;
+        }
+      }
+      return;
+    }
+    case "failedTasks": {
+      let left = request.limit;
+      for await (const { tasks } of pages(context, fetch)) {
+        for (const task of tasks) {
+          if (!(left-- > 0)) return yield null;
+          yield encodeFailedTask(task);
+        }
+      }
+    }
+  }
+}
+
+function encodeFailedTask(task: FailedPage["tasks"][number]): EncodedFailedTask {
+  const { name, data, error, details, attempts, failedMs } = task;
+  const failure = failureOf(error, details);
+  return {
+    ...parseTaskName(name),
+    text: data,
+    error,
+    trace: traceOf(failure),
+    failure: encodeData(failure),
+    attempts,
+    failedMs,
+  };
+}
+
+/** Lists first, so that the tasks of a key return in their former order, and each only once. */
+async function retryFailed(
+  context: StoreContext,
+  queue: string,
+  partition: number,
+  signal: AbortSignal,
+): Promise<number> {
+  const failed: { readonly name: string; readonly sequence: number }[] = [];
+  for (let cursor = 0; cursor < END_CURSOR;) {
+    await nextTurn(context);
+    const page = await failedPage(context, queue, partition, cursor, signal);
+    for (const { name, sequence } of page.tasks) failed.push({ name, sequence });
+    cursor = page.cursor;
+  }
+  failed.sort((a, b) => a.sequence - b.sequence);
+  const lines = Map.groupBy(failed, ({ name }) => placementOf(name)).values();
+  let count = 0;
+  await Promise.all(Array.from({ length: CONCURRENT_RETRIES }, async () => {
+    for (const line of lines) {
+      for (const { name } of line) {
+        const command = { type: "retry", queue, name } as const;
+        if (await sendCommand(context, partition, command, { signal }) === "true") count++;
+        await nextTurn(context);
+      }
+    }
+  }));
+  return count;
+}

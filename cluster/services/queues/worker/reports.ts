@@ -1,0 +1,139 @@
+import { lengthOfReport, type Report } from "../core/commands.ts";
+import type { Claimant, WorkerCommand, WorkerHost } from "./worker_host.ts";
+import { pauseAtMost } from "../../../../kit/scheduling/clock_waits.ts";
+
+const RETRY_MS = 250;
+const MAX_BATCH = 1_024;
+const MAX_UNSENT_LENGTH = 256 * 1024;
+
+/**
+ * Tells leaders how a worker's attempts ended. A task stays active until its leader hears of it, so
+ * a report is retried until it is committed, also after the worker has closed.
+ */
+export class Reports {
+  /** Reports that are neither committed nor have failed once. */
+  size: number = 0;
+  readonly #host: WorkerHost;
+  readonly #queue: string;
+  readonly #sent: () => void;
+  readonly #unconfirmed: Set<readonly Report[]>;
+  readonly #batches = new Map<number, Report[]>();
+  #unsentLength = 0;
+
+  /**
+   * @param unconfirmed Holds the batches that no leader has committed yet.
+   * @param sent Called when {@link size} falls.
+   */
+  constructor(
+    host: WorkerHost,
+    queue: string,
+    unconfirmed: Set<readonly Report[]>,
+    sent: () => void,
+  ) {
+    this.#host = host;
+    this.#queue = queue;
+    this.#unconfirmed = unconfirmed;
+    this.#sent = sent;
+  }
+
+  /** It leaves with the next {@link flush}. */
+  add(partition: number, report: Report): void {
+    const batch = this.#batches.get(partition);
+    this.size++;
+    if (batch === undefined) {
+      const reports = [report];
+      this.#batches.set(partition, reports);
+      this.#unconfirmed.add(reports);
+    } else if (batch.push(report) === MAX_BATCH) return this.flush();
+    if ((this.#unsentLength += lengthOfReport(report)) > MAX_UNSENT_LENGTH) this.flush();
+  }
+
+  /** Sends one report now, and resolves once it is committed or the host has stopped. */
+  commit(partition: number, report: Report): Promise<unknown> {
+    const reports = [report];
+    this.size++;
+    this.#unconfirmed.add(reports);
+    return this.#sendBatch(partition, reports);
+  }
+
+  /**
+   * A partition in which a claim costs nothing, since reports go there anyway. It may have the next
+   * task of the same key or producer. A task that was not completed is left to the next idle worker.
+   */
+  next(
+    except: { has(partition: number): boolean },
+  ): [partition: number, count: number] | undefined {
+    for (const [partition, reports] of this.#batches) {
+      if (except.has(partition)) continue;
+      if (reports.every(([, , outcome]) => outcome === "done")) return [partition, reports.length];
+    }
+  }
+
+  /** Sends a claim together with its partition's unsent reports. If it fails, they are repeated alone. */
+  sendWithClaim(
+    partition: number,
+    claim: Extract<WorkerCommand, { readonly type: "claim" }>,
+  ): Promise<string | null> {
+    const reports = this.#batches.get(partition);
+    if (reports === undefined) return this.#host.send(partition, claim);
+    this.#batches.delete(partition);
+    const response = this.#host.send(partition, { ...claim, reports });
+    this.#sendBatch(partition, reports, response).catch(this.#host.fail);
+    return response;
+  }
+
+  flush(): void {
+    for (const [partition, reports] of this.#batches) {
+      this.#sendBatch(partition, reports).catch(this.#host.fail);
+    }
+    this.#batches.clear();
+    this.#unsentLength = 0;
+  }
+
+  /**
+   * Undoes a claim whose outcome is unknown. A copy of it may still be on its way, so this is
+   * repeated for as long as one can arrive, and often enough that its lease does not expire.
+   */
+  async cancel(partition: number, { session, id }: Claimant, claimMs: number): Promise<void> {
+    const { clock, lateClaimMs, stopped } = this.#host;
+    const command = { type: "cancel", queue: this.#queue, session, id } as const;
+    const untilMs = clock.now() + lateClaimMs;
+    this.size++;
+    await this.#send(partition, command, 1);
+    await this.#send(partition, command, 0);
+    for (let waitMs = RETRY_MS; clock.now() < untilMs && !stopped.aborted; waitMs *= 2) {
+      await pauseAtMost(clock, Math.min(waitMs, claimMs / 2), stopped);
+      await this.#send(partition, command, 0);
+    }
+  }
+
+  #sendBatch(
+    partition: number,
+    reports: readonly Report[],
+    first?: Promise<unknown>,
+  ): Promise<unknown> {
+    const command = { type: "report", queue: this.#queue, reports } as const;
+    return this.#send(partition, command, reports.length, first)
+      .then(() => this.#unconfirmed.delete(reports));
+  }
+
+  /** @param first The first attempt, if it is on its way already. */
+  async #send(
+    partition: number,
+    command: WorkerCommand,
+    count: number,
+    first?: Promise<unknown>,
+  ): Promise<void> {
+    const host = this.#host;
+    for (let isFirst = true; !host.stopped.aborted; isFirst = false) {
+      const response = isFirst && first ? first : host.send(partition, command);
+      const isSent = await response.then(() => true, () => false);
+      if (isFirst) {
+        this.size -= count;
+        this.#sent();
+      }
+      if (isSent) return;
+      await pauseAtMost(host.clock, RETRY_MS, host.stopped);
+    }
+  }
+}

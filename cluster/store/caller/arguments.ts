@@ -1,0 +1,98 @@
+/**
+ * Checks what users pass to a store.
+ *
+ * @module
+ */
+import { misuse } from "../../../kit/pure/options.ts";
+import type { Engine } from "../../coordination/engine.ts";
+import type { ServiceKey } from "../../coordination/components.ts";
+import type { StoreOptions } from "../types.ts";
+
+const STORE_WARNINGS: ServiceKey<Set<string>> = { name: "store warnings" };
+
+const MAX_WARNINGS = 256;
+/** A hundred years. Expiry times must be valid dates. */
+export const MAX_TTL_MS: number = 100 * 365 * 86_400_000;
+
+export function invalid(rule: string, value: unknown, Type: ErrorConstructor = TypeError): never {
+  throw new Type(misuse("use a store", rule, String(value).slice(0, 80)));
+}
+
+export function checkName(what: string, name: unknown): void {
+  if (typeof name !== "string" || name === "" || name.length > 200) {
+    invalid(`${what} must have 1 to 200 characters`, name);
+  }
+}
+
+export function checkKey(key: unknown): void {
+  if (typeof key !== "string" || key.length > 4_096) {
+    invalid("a key must be a string of at most 4096 characters", key);
+  }
+}
+
+/** Returns whole milliseconds, or 0 for no expiry. */
+export function checkedTtlMs(ttlMs: unknown): number {
+  if (typeof ttlMs !== "number") invalid("'ttlMs' must be a number", ttlMs);
+  if (!(ttlMs > 0)) {
+    invalid("'ttlMs' must be above 0, or Infinity for no expiry", ttlMs, RangeError);
+  }
+  return ttlMs > MAX_TTL_MS ? 0 : Math.ceil(ttlMs);
+}
+
+/** The options of a store that apply in the whole cluster. */
+export type StorePolicyOptions = Pick<StoreOptions, "evict" | "maxBytes" | "persist">;
+
+export function checkPolicy({ evict, maxBytes, persist }: StorePolicyOptions): void {
+  if (persist !== undefined && typeof persist !== "boolean") {
+    invalid("'persist' must be true or false", persist);
+  }
+  if (evict !== undefined && evict !== "lru" && evict !== "none") {
+    invalid("'evict' must be lru or none", evict);
+  }
+  if (maxBytes !== undefined && !(typeof maxBytes === "number" && maxBytes >= 1)) {
+    invalid("'maxBytes' must be a number of at least 1", maxBytes, RangeError);
+  }
+}
+
+/** An internal option of `get`: unless it is a local hit, the leader waits for the key's uncommitted writes, of any member. */
+export const AWAIT_PENDING_WRITES: unique symbol = Symbol.for("@ck/cluster awaitPendingWrites");
+/** An internal option of `set`, from protocol level 3 on: an absent key stays absent. */
+export const IF_EXISTS: unique symbol = Symbol.for("@ck/cluster ifExists");
+/** An internal option of a leader-only `increment`: a rate limiter's limit. The leader may then count in memory. */
+export const HIT_LIMIT: unique symbol = Symbol.for("@ck/cluster hitLimit");
+/** An internal option of a client's store: below protocol level 7, its writes are repeated at another member. */
+export const FOR_ADAPTER: unique symbol = Symbol.for("@ck/cluster forAdapter");
+
+/** Logs a message once for each member. */
+export function warnOnce(context: Pick<Engine, "services" | "logger">, message: string): void {
+  const logged = context.services.get(STORE_WARNINGS, () => new Set<string>());
+  if (logged.has(message) || logged.size >= MAX_WARNINGS) return;
+  logged.add(message);
+  context.logger.warn(message);
+}
+
+/** Unknown options are accepted, as earlier releases did. */
+export function warnOfUnknown(
+  context: Pick<Engine, "services" | "logger">,
+  options: unknown,
+  known: readonly string[],
+): void {
+  const remedy = (isTtl: boolean) =>
+    isTtl && known.includes("ttlMs")
+      ? "use { ttlMs }, in milliseconds"
+      : `the options are ${known.join(", ")}`;
+  if (typeof options !== "object") {
+    return warnOnce(
+      context,
+      `a store ignores a ${typeof options} in place of options: ${remedy(true)}`,
+    );
+  }
+  for (const name in options) {
+    if (known.includes(name)) continue;
+    const quoted = JSON.stringify(name.slice(0, 40));
+    warnOnce(
+      context,
+      `a store ignores the option ${quoted}: ${remedy(/ttl|expir|age|^[ep]x$/i.test(name))}`,
+    );
+  }
+}

@@ -1,0 +1,246 @@
+import { hasFeature } from "../../coordination/core/features.ts";
+import { upgradePending } from "../../coordination/protocol.ts";
+import { captureContext } from "../../../kit/context.ts";
+import { assertKnown } from "../../../kit/pure/options.ts";
+import {
+  AWAIT_PENDING_WRITES,
+  checkedTtlMs,
+  checkKey,
+  checkName,
+  invalid,
+  warnOfUnknown,
+  warnOnce,
+} from "./arguments.ts";
+import { restoring } from "./failures.ts";
+import { SingleFlight } from "./get_or_set.ts";
+import { delivered, type StoreHost } from "./member.ts";
+import { storeNamespace } from "../core/keys.ts";
+import type { GetOrSetOptions, ReadOptions, WriteOptions } from "../types.ts";
+import { decodeValue, encodeStored, MAX_VALUE_LENGTH } from "../values.ts";
+import type { Caller, Returned } from "../../coordination/engine.ts";
+import { StoreEndpoint, STORES, type Stores } from "./endpoint.ts";
+import type { ReadResult, WriteResult, WriteSettings, WriteType } from "./operations.ts";
+import type { Listing } from "./prefix_calls.ts";
+import type { ServiceKey } from "../../coordination/components.ts";
+
+const STORE_FLIGHTS: ServiceKey<SingleFlight> = { name: "store flights" };
+
+export const NO_OPTIONS: Readonly<Record<never, never>> = Object.freeze({});
+export const READ_OPTIONS: readonly string[] = ["from", "signal"];
+const WRITE_OPTIONS = ["ttlMs", "id", "confirm", "signal"];
+const PREFIX_OPTIONS = ["prefix", "signal"];
+
+type InternalReadOptions = ReadOptions & { readonly [AWAIT_PENDING_WRITES]?: boolean };
+
+/** Decodes a stored value; `undefined` if there is none. */
+export const decode = <V>(text: string | null | undefined): V | undefined =>
+  typeof text === "string" ? decodeValue(text) as V : undefined;
+
+const PACED: WriteSettings = { isPaced: true };
+
+function encode(context: Caller, value: unknown): string | null {
+  return value === undefined ? null : encodeStored(value, context, MAX_VALUE_LENGTH);
+}
+
+function settingsOf(
+  { id, confirm = "all", signal }: WriteOptions,
+  isPaced: boolean,
+): WriteSettings | undefined {
+  if (id !== undefined) checkName("'id'", id);
+  if (confirm !== "all" && confirm !== "leader") {
+    invalid("'confirm' must be all or leader", confirm);
+  }
+  const leaderOnly = confirm === "leader";
+  if (id === undefined && signal === undefined && !leaderOnly) return isPaced ? PACED : undefined;
+  return isPaced ? { id, leaderOnly, signal, isPaced } : { id, leaderOnly, signal };
+}
+
+/** Validates and encodes the calls of one store's handle. */
+export class StoreCalls {
+  readonly namespace: string;
+  readonly #name: string;
+  readonly #host: StoreHost<Caller>;
+  readonly #defaultTtlMs: number;
+  /** Set by `enter`. */
+  stores!: Stores;
+  #engine: Caller | undefined;
+
+  constructor(name: string, ttlMs: number, host: StoreHost<Caller>) {
+    checkName("its name", name);
+    if (name.includes("\0")) invalid("its name must not contain NUL", name);
+    this.namespace = storeNamespace(name);
+    this.#name = name;
+    this.#host = host;
+    this.#defaultTtlMs = checkedTtlMs(ttlMs);
+  }
+
+  /** @param method Given for a method that needs protocol 2. */
+  enter(options: unknown, known: readonly string[], method?: string): Caller {
+    const context = this.#host.running(known === WRITE_OPTIONS ? "write" : "read");
+    if (context !== this.#engine) this.stores = (this.#engine = context).connect(STORES);
+    if (options !== NO_OPTIONS) warnOfUnknown(context, options, known);
+    if (method !== undefined && !hasFeature(context.data, "storeOperations")) {
+      throw upgradePending(context.state, `call ${method}()`, "storeOperations");
+    }
+    return context;
+  }
+
+  #ttlOf(context: Caller, ttlMs: number | undefined): number {
+    if (hasFeature(context.data, "expiry")) {
+      return ttlMs === undefined ? this.#defaultTtlMs : checkedTtlMs(ttlMs);
+    }
+    if (ttlMs !== undefined || this.#defaultTtlMs > 0) {
+      warnOnce(
+        context,
+        `ttlMs is ignored. ${upgradePending(context.state, "expire entries", "expiry").message}`,
+      );
+    }
+    return 0;
+  }
+
+  read(key: string, options: InternalReadOptions): Returned<ReadResult> {
+    const { from, signal } = options;
+    if (from !== undefined && from !== "leader" && from !== "nearest") {
+      invalid("'from' must be leader or nearest", from);
+    }
+    checkKey(key);
+    signal?.throwIfAborted();
+    const settings = options === NO_OPTIONS
+      ? undefined
+      : { from, signal, awaitsPendingWrites: options[AWAIT_PENDING_WRITES] };
+    const read = this.stores.read(
+      this.#name,
+      this.#host.partition(key),
+      this.namespace + key,
+      settings,
+    );
+    return "text" in read ? this.#inTurn(read, signal) : this.deliver(read, signal);
+  }
+
+  /** One step of a listing. */
+  list(
+    prefix: string,
+    remaining: Listing["remaining"] | undefined,
+    signal: AbortSignal | undefined,
+  ): Returned<Listing> {
+    const step = this.stores.list(prefix, remaining, signal && { signal });
+    return "entries" in step ? this.#inTurn(step, signal) : this.deliver(step, signal);
+  }
+
+  /** A local result must not overtake those that wait for their turn. */
+  #inTurn<T>(result: T, signal: AbortSignal | undefined): Returned<T> {
+    const isBehind = this.#host.isPaced && this.#engine!.pacer.hasResults;
+    return isBehind ? this.deliver(Promise.resolve(result), signal) : result;
+  }
+
+  /** Hands a result to the caller. Call {@link enter} first. */
+  deliver<T>(result: Promise<T>, signal: AbortSignal | undefined): Promise<T> {
+    return delivered(this.#host, this.#engine!, result, signal);
+  }
+
+  /** Not `async`: a write has one promise. */
+  write<Type extends WriteType>(
+    type: Type,
+    key: string,
+    value: unknown,
+    options: WriteOptions,
+    argument: number = 0,
+  ): Promise<WriteResult<Type>> {
+    try {
+      const context = this.enter(options, WRITE_OPTIONS, type === "set" ? undefined : type);
+      const isPaced = this.#host.isPaced === true && this.stores instanceof StoreEndpoint;
+      const settings = settingsOf(options, isPaced);
+      checkKey(key);
+      const written = this.stores.write(
+        this.#name,
+        this.#host.partition(key),
+        this.namespace + key,
+        type,
+        encode(context, value),
+        argument,
+        this.#ttlOf(context, options.ttlMs),
+        settings,
+      );
+      return isPaced ? this.#host.waiting(written) : this.deliver(written, settings?.signal);
+    } catch (error) {
+      return Promise.reject(error);
+    }
+  }
+
+  async update<V>(
+    key: string,
+    change: (old: V | undefined) => V | undefined,
+    options: WriteOptions,
+  ): Promise<V | undefined> {
+    if (typeof change !== "function") invalid("'change' must be a function", change);
+    const context = this.enter(options, WRITE_OPTIONS);
+    const settings = settingsOf(options, false);
+    checkKey(key);
+    const inCallerContext = captureContext();
+    const written = this.stores.update(
+      this.#name,
+      this.#host.partition(key),
+      this.namespace + key,
+      (old) => inCallerContext(() => encode(context, change(decode<V>(old)))),
+      this.#ttlOf(context, options.ttlMs),
+      settings,
+    );
+    return decode<V>(await this.deliver(written, options.signal));
+  }
+
+  /** Iterates a scan, for as long as the member serves calls. */
+  async *scan<T>(items: AsyncGenerator<T>, signal: AbortSignal | undefined): AsyncGenerator<T> {
+    try {
+      for (;; this.#host.running("read")) {
+        const { done, value } = await this.deliver(items.next(), signal);
+        if (done) return;
+        yield value;
+      }
+    } finally {
+      await items.return(undefined);
+    }
+  }
+
+  /** As {@link enter}, for the methods that visit every partition. */
+  enterScan(options: unknown, known: readonly string[], method?: string): void {
+    if (this.enter(options, known, method).state.restore !== undefined) {
+      throw restoring("use a store");
+    }
+  }
+
+  async getOrSet<V>(
+    key: string,
+    compute: () => V | PromiseLike<V>,
+    options: GetOrSetOptions,
+  ): Promise<V> {
+    if (typeof compute !== "function") invalid("'compute' must be a function", compute);
+    const context = this.enter(options, ["ttlMs", ...READ_OPTIONS], "getOrSet");
+    const ttlMs = this.#ttlOf(context, options.ttlMs);
+    const { text } = await this.read(key, options);
+    if (text !== null) return decode<V>(text)!;
+    const loading = context.services.get(
+      STORE_FLIGHTS,
+      () => new SingleFlight(context, this.#host.waiting),
+    ).load({
+      partition: this.#host.partition(key),
+      key: this.namespace + key,
+      ttlMs,
+      signal: options.signal,
+      compute,
+    });
+    // Virtual time must not run while `compute` does.
+    return await (this.#host.isPaced ? context.pacer.pace(loading, options.signal) : loading) as V;
+  }
+
+  /** Strict, unlike other options: a misspelt prefix would clear the whole store. */
+  prefixOf(options: { readonly prefix?: string }, method: string): string {
+    if (typeof options !== "object" || options === null) {
+      invalid(`${method}() takes options, as in { prefix }`, options);
+    }
+    assertKnown(`${method} a store`, options, PREFIX_OPTIONS);
+    this.enterScan(NO_OPTIONS, PREFIX_OPTIONS, method);
+    const { prefix = "" } = options;
+    checkKey(prefix);
+    return this.namespace + prefix;
+  }
+}

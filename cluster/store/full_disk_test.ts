@@ -1,0 +1,89 @@
+// @ts-nocheck: test code
+import { assert, assertEquals } from "@std/assert";
+import { describe, it } from "node:test";
+import { assertRefused } from "./_harness.ts";
+import { runtimeOf, withDisks } from "./wal/_harness.ts";
+import { memberOnly } from "../../tests/support/callers.ts";
+
+/** The results of `get`, `nearest` and `list`, or the reasons why they fail. */
+const reads = (store, key = "x") =>
+  Promise.all([
+    store.get(key),
+    store.get(key, { from: "nearest" }),
+    Array.fromAsync(store.list()).then(({ length }) => length),
+  ].map((read) => read.catch((error) => error.reason ?? error)));
+
+/** One partition, led by `a`. `fill` fills disks while a write to `x` of the store `busy` is in flight. */
+async function cluster() {
+  const { world, disks, join } = withDisks({ partitions: 1 });
+  const members = [await join("a"), await join("b"), await join("c")];
+  const [a] = members;
+  await world.advance(2_000);
+  for (const key of "xy") for (const name of ["idle", "busy"]) await a.store(name).set(key, 1);
+  assert(a.isLeader(""));
+  const fill = async (names) => {
+    await world.advance(1_200);
+    for (const name of names) disks.get(name).data.failure = "ENOSPC";
+    a.store("busy").set("x", 1).catch(() => {});
+    await world.advance(4_000);
+  };
+  return { world, disks, join, members, a, fill };
+}
+
+describe("reads with full disks", () => {
+  it("continue on every member while the leaders' disks fill up one by one", async () => {
+    const { members, join, world, a, fill } = await cluster();
+    for (let full = 1; full <= 2; full++) {
+      await fill(a.leader("").name);
+      for (const one of members) assertEquals(await reads(one.store("busy")), [1, 1, 2]);
+    }
+    await assertRefused(a.store("busy").set("y", 2), "diskFailed");
+    await join("d");
+    await world.advance(3_000);
+    await a.store("busy").set("y", 2);
+  });
+
+  it("continue when all are full, also after a lease has lapsed within an epoch", async () => {
+    const { world, members, a, fill } = await cluster();
+    await fill("bc");
+    await fill("a");
+    const before = runtimeOf(a).data.leading(0);
+    world.split(["a"], ["b"], ["c"]);
+    await world.advance(3_000);
+    world.split();
+    await world.advance(3_000);
+    assertEquals([before.core.isClosed, runtimeOf(a).data.epochOf(0)], [true, before.epoch]);
+    for (const one of members) assertEquals(await reads(one.store("busy")), [1, 1, 2]);
+  });
+
+  it("fail on a new leader only if they depend on a write of unknown outcome", async () => {
+    const { world, members, a, fill } = await cluster();
+    await fill("abc");
+    world.pause(a.leader("").name, 5_000);
+    await world.advance(7_000);
+    for (const one of members) assertEquals(await reads(one.store("idle")), [1, 1, 2]);
+    const { clock, local } = runtimeOf(a);
+    const startMs = clock.now();
+    // The reads of `a` wait behind its own write.
+    const busy = members[1].store("busy");
+    assertEquals(await reads(busy, "y"), [1, 1, "diskFailed"]);
+    assert(clock.now() - startMs < 2 * local.leaseMs);
+    await assertRefused(busy.get("x"), "diskFailed");
+  });
+
+  it(
+    "fail within two leases if they depend on an expiry that cannot commit",
+    memberOnly("replicas"),
+    async () => {
+      const { a, fill } = await cluster();
+      await a.store("idle").touch("x", { ttlMs: 3_000 });
+      await fill("bc");
+      await fill("a");
+      const { clock, local } = runtimeOf(a);
+      const startMs = clock.now();
+      assertEquals(await reads(a.store("idle")), ["diskFailed", undefined, "diskFailed"]);
+      assertEquals(await a.store("idle").get("y"), 1);
+      assert(clock.now() - startMs < 2 * local.leaseMs);
+    },
+  );
+});

@@ -1,0 +1,159 @@
+// @ts-nocheck: test code
+import { assert, assertEquals, assertMatch, assertThrows } from "@std/assert";
+import fc from "fast-check";
+import { Buffer } from "node:buffer";
+import { describe, it } from "node:test";
+import { runInNewContext } from "node:vm";
+import { packAll } from "../member/relay/protocol.ts";
+import { objects } from "../services/objects/mod.ts";
+import { assertRefused, clusterOf, usageOf } from "./_harness.ts";
+import { decodeValue, encodeValue } from "./values.ts";
+import { runtimeOf } from "./wal/_harness.ts";
+
+const READERS = { state: { level: 2 } };
+const RICH = { at: new Date(5), map: new Map([[1n, new Set([Buffer.from("hi")])]]) };
+
+describe("values", () => {
+  it("come back as they were, also when they look like tags or are of another realm", async () => {
+    const readers = runtimeOf((await clusterOf("a")).members[0]);
+    const { value } = fc.letrec((tie) => ({
+      value: fc.oneof(
+        { maxDepth: 3 },
+        fc.oneof(
+          fc.string(),
+          fc.integer(),
+          fc.bigInt(),
+          fc.date({ noInvalidDate: true }),
+          fc.uint8Array(),
+          fc.constant(null),
+        ),
+        fc.array(tie("value"), { maxLength: 3 }).chain((list) =>
+          fc.constantFrom(list, new Set(list), new Map(list.entries()))
+        ),
+        fc.dictionary(fc.constantFrom("$bytes", "Date", "Map"), tie("value"), {
+          noNullPrototype: true,
+        }),
+      ),
+    }));
+    fc.assert(
+      fc.property(value, (sent) => assertEquals(decodeValue(encodeValue(sent, readers)), sent)),
+      { seed: 1, numRuns: 300 },
+    );
+    assertEquals(decodeValue(encodeValue(runInNewContext("({ a: [new Date(5)] })"), readers)), {
+      a: [new Date(5)],
+    });
+  });
+
+  it("are refused for their size before the rest is encoded", () => {
+    for (const large of ["x".repeat(200), new Uint8Array(200)]) {
+      assertThrows(() => encodeValue([large, Symbol()], undefined, 100), Error, "at most 100");
+    }
+  });
+
+  it("are read only up to the limit, whatever makes them long", () => {
+    for (
+      const [name, item] of [["at", new Date(2e12)], ["n".repeat(500), 1], ["n", 10n ** 99n], [
+        "n",
+        Math.PI,
+      ]]
+    ) {
+      let reads = 0;
+      const row = Object.defineProperty({}, name, { enumerable: true, get: () => (reads++, item) });
+      const fitting = 100_000 / encodeValue(row, READERS).length;
+      const error = assertThrows(() => encodeValue(Array(20_000).fill(row), READERS, 100_000));
+      assertEquals(error.reason, "tooLarge");
+      assert(reads < 2.5 * fitting, `${reads} reads, where ${fitting} rows fit`);
+    }
+  });
+
+  it("fit a limit of exactly their length, and are written as JSON writes them", () => {
+    fc.assert(
+      fc.property(
+        fc.jsonValue({ maxDepth: 3, stringUnit: fc.constantFrom("a", "\0", "\\", "\ud800", "é") }),
+        (json) => {
+          const text = JSON.stringify(json);
+          const tagged = `[${text},null,{"$bytes":{"Date":"5"}}]`;
+          for (
+            const [value, expected] of [[json, text], [
+              Object.assign([json], { 2: new Date(5) }),
+              tagged,
+            ]]
+          ) {
+            assertEquals(encodeValue(value, READERS, expected.length), expected);
+            assertThrows(() => encodeValue(value, READERS, expected.length - 1), Error, "at most");
+          }
+        },
+      ),
+      { seed: 1 },
+    );
+  });
+
+  it("are measured before most of a large one is written, and never overestimated", () => {
+    let written = 0;
+    const at = Object.assign(new Date(5), { valueOf: () => (written++, 5) });
+    assertThrows(() => encodeValue(Array(200_000).fill({ at }), READERS, 2e6), Error, "at most");
+    assert(written < 10_000, `${written} rows`);
+    for (const item of [{ a: "", b: undefined, c: [0] }, at, 0n, RICH]) {
+      const rows = Array(10_000).fill(item);
+      const length = 1 + rows.length * (encodeValue(item, READERS).length + 1);
+      assertEquals(encodeValue(rows, READERS, length).length, length);
+    }
+  });
+
+  it("may repeat a part, but not contain themselves", () => {
+    const repeated = Array(500).fill(RICH);
+    assertEquals(decodeValue(encodeValue(repeated, READERS)), repeated);
+    repeated.push(repeated);
+    assertThrows(() => encodeValue(repeated, READERS, 100_000), TypeError, "itself");
+  });
+
+  it("share one limit as the arguments of a call", async () => {
+    const { members: [a] } = await clusterOf("a");
+    const args = [...Array(4).fill("x".repeat(9e6)), Symbol("not reached")];
+    await assertRefused(objects(a, "kind", () => ({ run() {} })).get("k").run(...args), "tooLarge");
+    assertEquals(assertThrows(() => packAll(args)).reason, "tooLarge");
+  });
+
+  it("have the same types in stores, settings and objects", async () => {
+    const { members: [a, b] } = await clusterOf("ab");
+    const remotes = [a, b].map((member) =>
+      objects(
+        member,
+        "echo",
+        ({ storage }) => ({ echo: (value) => (storage.set("v", value), storage.get("v")) }),
+      )
+    );
+    await a.store("s").set("k", RICH);
+    await a.setting("s").set(RICH);
+    assertEquals([await b.store("s").get("k"), a.setting("s").value], [RICH, RICH]);
+    for (const remote of remotes) assertEquals(await remote.get("k").echo(RICH), RICH);
+  });
+});
+
+describe("a cluster at protocol level 1", () => {
+  it("does what it always did, refuses what is new, and gains that with its last upgrade", async () => {
+    const { world, members: [old], join, warnings } = await clusterOf("o", { maxProtocol: 1 });
+    const b = await join("b", { maxProtocol: 2 });
+    const store = b.store("s", { evict: "lru" });
+    await store.set("k", Buffer.from([1]), { ttlMs: 1 });
+    assertMatch(warnings.join(), /ttlMs is ignored/);
+    const calls = [
+      store.add("k", 1),
+      store.take("k"),
+      store.touch("k"),
+      store.increment("k"),
+      store.clear(),
+      store.list().next(),
+      store.getOrSet("k", () => 1),
+      store.set("k", RICH),
+      b.setting("s").set(RICH),
+    ];
+    await Promise.all(calls.map((call) => assertRefused(call, "upgradePending")));
+    await old.close();
+    await world.advance(5_000);
+    assertEquals([await store.take("k"), usageOf(b).isEvictable("s\0")], [
+      new Uint8Array([1]),
+      true,
+    ]);
+  });
+});

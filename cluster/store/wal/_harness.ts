@@ -1,0 +1,51 @@
+// @ts-nocheck: test code
+import { Streams } from "../../../kit/pure/prng.ts";
+import { PersistentStorage } from "../../../sim/cluster/persistent_storage.ts";
+import { backendOf, coordination } from "../../coordination/coordination.ts";
+import type { MemberRuntime } from "../../member/member_runtime.ts";
+import { engineInternalsOf } from "../../member/internals.ts";
+import { Cluster, type ClusterOptions, memory, type MemoryCoordination } from "../../mod.ts";
+import { RaftStrategy } from "../../coordination/raft/mod.ts";
+
+/** Members in virtual time, each name with a simulated disk. `errors` collects errors in the log, and lost partitions. */
+export function withDisks(options: Partial<ClusterOptions> = {}): {
+  world: MemoryCoordination;
+  disks: Map<string, PersistentStorage>;
+  errors: string[];
+  join: (name: string, more?: Partial<ClusterOptions>) => Promise<Cluster>;
+} {
+  const world = memory();
+  const random = new Streams(1).named("disks");
+  const disks = new Map<string, PersistentStorage>();
+  const errors: string[] = [];
+  const backend = backendOf(world)!;
+  const onDisks = coordination("raft", {
+    durable: true,
+    load: () =>
+      Promise.resolve((context) =>
+        new RaftStrategy({ ...context, leaseMs: 2_500, stores: disks.get(context.name)! })
+      ),
+    simulatedHost: (name) => ({
+      ...backend.simulatedHost!(name),
+      openDisk: disks.get(name!)!.data.opener(random),
+    }),
+  });
+  const silent = () => {};
+  const logger = {
+    debug: silent,
+    info: silent,
+    warn: silent,
+    error: (text: string) => errors.push(text),
+  };
+  const join = async (name: string, more: Partial<ClusterOptions> = {}) => {
+    if (!disks.has(name)) disks.set(name, new PersistentStorage());
+    const all = { name, coordination: onDisks, partitions: 6, logger, ...options, ...more };
+    const cluster = await Cluster.join(all);
+    cluster.addEventListener("partitionLost", () => errors.push("partitionLost"));
+    return cluster;
+  };
+  return { world, disks, errors, join };
+}
+
+export const runtimeOf = (cluster: Cluster): MemberRuntime =>
+  engineInternalsOf(cluster, "inspect").running("inspect");

@@ -1,0 +1,214 @@
+// @ts-nocheck: test code
+import { assert, assertEquals, assertMatch, assertRejects } from "@std/assert";
+import { describe, it } from "node:test";
+import { readWhole, writeAtomically } from "../../../kit/files/file_system.ts";
+import { Replicas } from "../server/replicas.ts";
+import { range } from "../_harness.ts";
+import { runtimeOf, withDisks } from "./_harness.ts";
+import { recover } from "./folder.ts";
+
+const KEYS = range(24).map((i) => `key${i}`);
+const write = (member, value) => Promise.all(KEYS.map((key) => member.store("s").set(key, value)));
+const read = async (
+  member,
+) => [...new Set(await Promise.all(KEYS.map((key) => member.store("s").get(key))))];
+const reasons = (member) => member.health.reasons.join("\n");
+
+/** The values of the store in a folder of a stopped or idle member. */
+async function valuesIn({ data }, directory) {
+  const replicas = new Replicas();
+  await recover({ files: data.files, directory }, (record) => replicas.apply(record));
+  const texts = [...replicas.all.values()].flatMap(({ replica }) => {
+    replica.commit(Infinity);
+    return replica.entries.keys().map((key) => JSON.parse(replica.entries.peek(key).text));
+  });
+  return [texts.length, ...new Set(texts)];
+}
+
+/** Three voters without data, and these members with it. */
+async function beside(names, options = {}) {
+  const setup = withDisks({ minReplicas: 1, replicas: names.length, ...options });
+  const [voter] = await Promise.all([..."xyz"].map((name) => setup.join(name, { weight: 0 })));
+  await setup.world.advance(5_000);
+  for (const name of names) await setup.join(name);
+  await setup.world.advance(5_000);
+  await write(voter, "old");
+  return { ...setup, voter };
+}
+
+describe("members that start with empty directories", () => {
+  async function mistaken(options) {
+    const setup = await beside("ab", options);
+    const { world, disks, join, voter } = setup;
+    const real = new Map(disks);
+    for (const name of "ab") world.crash(name), disks.delete(name);
+    await Promise.all([..."ab"].map((name) => join(name)));
+    await world.advance(70_000);
+    assertEquals(voter.health.status, "critical");
+    assertMatch(reasons(voter), /directories of "a", "b", .*with its directory, or remove/);
+    const goBack = async () => {
+      for (const name of "ab") world.crash(name), disks.set(name, real.get(name));
+      await Promise.all([..."ab"].map((name) => join(name)));
+      await world.advance(10_000);
+    };
+    return { ...setup, goBack };
+  }
+
+  for (const hooks of [{}, { partitionAssigned() {} }]) {
+    it(`leave the keys waiting for the real ones, with ${Object.keys(hooks).length} hooks`, async () => {
+      const { goBack, voter, errors } = await mistaken({ hooks });
+      await goBack();
+      assertEquals([await read(voter), errors, voter.health.reasons], [["old"], [], []]);
+    });
+  }
+
+  it("get the data of a durable provider back, without an import over it", async () => {
+    const calls = [];
+    const provide = {
+      durable: true,
+      export: () => [],
+      import: () => calls.push("import"),
+      remove: () => calls.push("remove"),
+    };
+    const { world, disks, join } = withDisks({ replicas: 1 });
+    const [voter] = await Promise.all([..."xyz"].map((name) => join(name, { weight: 0 })));
+    await join("a", { provide });
+    await world.advance(5_000);
+    const real = disks.get("a");
+    calls.length = 0;
+    for (const disk of [undefined, real]) {
+      world.crash("a");
+      if (disk === undefined) disks.delete("a");
+      else disks.set("a", disk);
+      await join("a", { provide });
+      await world.advance(10_000);
+      assertEquals([voter.health.status, calls], [disk ? "healthy" : "critical", []]);
+    }
+  });
+
+  it("serve again once remove() has given up each directory", async () => {
+    const { world, goBack, voter, errors } = await mistaken();
+    await voter.remove("a");
+    await world.advance(5_000);
+    assertMatch(reasons(voter), /directories of "b", /);
+    await voter.remove("b");
+    assertEquals([await read(voter), errors.includes("partitionLost")], [[undefined], true]);
+    await assertRejects(() => voter.remove("b"), Error, "it is live");
+    await write(voter, "new");
+    await goBack();
+    assertMatch(reasons(voter), /directories of "a", "b", /);
+  });
+});
+
+describe("a directory that is an older copy", () => {
+  /** "a" is copied while it is the only voter. */
+  async function crashed() {
+    const setup = withDisks();
+    const { world, disks, join } = setup;
+    const a = await join("a");
+    await write(a, "old");
+    await world.advance(1_000);
+    const restore = disks.get("a").snapshot();
+    for (const name of "bc") await join(name);
+    await world.advance(10_000);
+    await write(a, "new");
+    await world.advance(1_000);
+    for (const name of "abc") world.crash(name);
+    restore();
+    await world.advance(3_000);
+    return setup;
+  }
+
+  for (const order of ["abc", "bac", "bca"]) {
+    for (const delayMs of [0, 8_000, 70_000]) {
+      it(`loses to two intact ones in the boot order ${order}, ${delayMs} ms apart`, async () => {
+        const { world, join } = await crashed();
+        const starts = [];
+        for (const name of order) {
+          starts.push(join(name));
+          await world.advance(delayMs);
+        }
+        const members = await Promise.all(starts);
+        await world.advance(15_000);
+        for (const one of members) {
+          assertEquals([await read(one), one.health.ready], [["new"], true]);
+        }
+      });
+    }
+  }
+
+  it("stops serving when it meets one, and sets its own writes aside", async () => {
+    const { world, disks, join } = await crashed();
+    const a = await join("a");
+    await write(a, "forked");
+    const starting = join("b");
+    await world.advance(5_000);
+    assertEquals(a.health.ready, false);
+    assertMatch(reasons(a), /older than that of b/);
+    const [c] = await Promise.all([join("c"), starting]);
+    await world.advance(15_000);
+    assertEquals([await read(a), c.health.status], [["new"], "degraded"]);
+    assertMatch(reasons(c), /a has set aside .* in aside\/data-1: /);
+    assertEquals(await valuesIn(disks.get("a"), "aside/data-1"), [KEYS.length, "forked"]);
+    await disks.get("a").data.files.remove("aside/data-1/why.txt");
+    await world.advance(10_000);
+    assertEquals(c.health.reasons, []);
+  });
+
+  it("does not destroy the disk of a member that was evicted beside it", async () => {
+    const { world, disks, join, voter } = await beside("ab");
+    await world.advance(1_000);
+    const restore = disks.get("a").snapshot();
+    await write(voter, "new");
+    for (const name of "ab") world.crash(name);
+    restore();
+    await join("a");
+    await world.advance(70_000);
+    assertEquals(await read(voter), ["old"]);
+    await join("b");
+    await world.advance(15_000);
+    assertMatch(reasons(voter), /b has set aside/);
+    assertEquals(await valuesIn(disks.get("b"), "aside/data-1"), [KEYS.length, "new"]);
+  });
+
+  it("is not suspected after an ordinary eviction", async () => {
+    const { world, join, voter } = await beside("ab");
+    world.crash("b");
+    await world.advance(70_000);
+    await join("b");
+    await world.advance(15_000);
+    assertEquals([await read(voter), voter.health.reasons], [["old"], []]);
+  });
+});
+
+describe("a damaged data file", () => {
+  async function damaged(names) {
+    const setup = await beside(names);
+    await setup.world.advance(2_000);
+    for (const name of names) setup.world.crash(name);
+    const { files } = setup.disks.get("a").data;
+    const name = (await files.list("data")).find((name) => name.startsWith("log-"));
+    const bytes = await readWhole(files, `data/${name}`);
+    bytes[14] ^= 1;
+    await writeAtomically(files, "data", { name, bytes });
+    return { ...setup, files, name };
+  }
+
+  it("fails the start until a running member holds the data, and is then set aside", async () => {
+    const { world, join, files, name } = await damaged("ab");
+    await assertRejects(() => join("a"), Error, `data/${name} is damaged`);
+    assertEquals(await files.list("aside"), []);
+    const [a] = await Promise.all([join("a"), join("b")]);
+    await world.advance(10_000);
+    assertEquals([await read(a), a.health.reasons], [["old"], []]);
+    assertEquals(runtimeOf(a).persistence.replicas.all.size, 6);
+    assert((await files.list("aside/damaged-data")).includes(name));
+  });
+
+  it("fails the start at once if it has the only replica", async () => {
+    const { join, voter } = await damaged("a");
+    const { clock } = runtimeOf(voter), sinceMs = clock.now();
+    await assertRejects(() => join("a"), Error, "no running members confirm");
+    assert(clock.now() - sinceMs < 5_000);
+  });
+});

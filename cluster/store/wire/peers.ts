@@ -1,0 +1,46 @@
+import type { MemberRpc } from "../../../transport/rpc/member_rpc.ts";
+import type { Callback } from "../../../transport/rpc/method.ts";
+import type { ReplicaRequest, ReplicaResponse } from "../core/messages.ts";
+import { type Operation, REFUSED, type Result } from "../core/operation.ts";
+import { type Envelope, EXECUTE, REPLICATE } from "./methods.ts";
+
+/** Handles the requests of other members. */
+export interface PeerHandlers {
+  execute(request: Envelope<Operation>, reply: Callback<Result>): void;
+  replicate(request: Envelope<ReplicaRequest>, reply: Callback<ReplicaResponse>): void;
+}
+
+/** Sends requests to other members, in one protocol version. */
+export interface Peers {
+  execute(addr: string, request: Envelope<Operation>, callback: Callback<Result>): void;
+  replicate(
+    addr: string,
+    request: Envelope<ReplicaRequest>,
+    callback: Callback<ReplicaResponse>,
+  ): void;
+}
+
+/** Serves and speaks protocol 2. `onRequest` is called first for each request. */
+export function peersOf(rpc: MemberRpc, handlers: PeerHandlers, onRequest: () => void): Peers {
+  rpc.serve(EXECUTE, (request, reply) => {
+    onRequest();
+    if (request.body === undefined) reply.resolve(REFUSED.unsupported);
+    else if (reply.connection.isBacklogged) reply.resolve(REFUSED.busy);
+    else handlers.execute(request as Envelope<Operation>, reply);
+  });
+  rpc.serve(REPLICATE, (request, reply) => {
+    onRequest();
+    handlers.replicate(request, reply);
+  });
+  return {
+    execute: (addr, request, callback) =>
+      rpc.connect(addr, EXECUTE.lane).call(EXECUTE, request, callback),
+    replicate(addr, request, callback) {
+      const { body } = request;
+      // A lagging follower may need a snapshot next, and a dial takes up to seven round trips.
+      if (body.type === "append" && !body.inSync) rpc.connect(addr, "bulk");
+      const lane = body.type === "chunk" ? "bulk" : REPLICATE.lane;
+      rpc.connect(addr, lane).call(REPLICATE, request, callback);
+    },
+  };
+}
