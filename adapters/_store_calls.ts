@@ -19,9 +19,9 @@ import { Deadlines } from "./_deadlines.ts";
 import { type AdapterHost, HostResolver, type ReadyHost } from "./_host.ts";
 import type { AdapterOptions } from "./_options.ts";
 import type { Caller, Engine } from "../cluster/coordination/engine.ts";
-import type { ServiceKey } from "../cluster/coordination/components.ts";
+import type { ComponentKey } from "../cluster/coordination/components.ts";
 
-const CUT_OFF_TIME: ServiceKey<() => number> = { name: "cut-off time" };
+const CUT_OFF_TIME: ComponentKey<() => number> = { name: "cut-off time" };
 
 const MAX_WAITING_CALLS = 10_000;
 /** With a short lease, an election on busy machines can outlast two leases. */
@@ -176,7 +176,7 @@ export class StoreCalls<V> {
 
   #attach(context: Caller): void {
     this.#context = context;
-    const cutOffMs = context.services.get(CUT_OFF_TIME, () => trackCutOff(context));
+    const cutOffMs = context.components.get(CUT_OFF_TIME, () => trackCutOff(context));
     const deadlines = (timeoutMs: number): Deadlines =>
       new Deadlines(context.clock, timeoutMs, (waitedMs) => {
         const isCutOff = cutOffMs() > failoverMs(context);

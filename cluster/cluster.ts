@@ -37,7 +37,7 @@ import { STORE_METHODS, storeOf } from "./store/store.ts";
 import type { Store, StoreOptions } from "./store/types.ts";
 import { internalsOf } from "./member/internals.ts";
 import type { ClusterView, Member, Partition } from "./coordination/view.ts";
-import { Lifecycle } from "./local_lifecycle.ts";
+import { LocalLifecycle } from "./local_lifecycle.ts";
 import { assertRange } from "../kit/pure/arguments.ts";
 import { ADMIN } from "./member/admin_endpoint.ts";
 import { backupStream, progressOf, restoreStream } from "./member/backup/streams.ts";
@@ -79,7 +79,7 @@ export class Cluster extends TypedEventTarget<ClusterEventMap> implements AsyncD
     super();
     const resolved = resolveOptions(options);
     const create = (options as { [CREATE_LIFECYCLE]?: CreateLifecycle })[CREATE_LIFECYCLE];
-    this.#lifecycle = create?.(this, resolved) ?? new Lifecycle(this, resolved);
+    this.#lifecycle = create?.(this, resolved) ?? new LocalLifecycle(this, resolved);
   }
 
   /**
@@ -104,7 +104,7 @@ export class Cluster extends TypedEventTarget<ClusterEventMap> implements AsyncD
     }
     return listenAndJoin(options, (own, { onClosed, direct, keepAlive, route }) => {
       const cluster = new Cluster(own);
-      const lifecycle = cluster.#lifecycle as Lifecycle;
+      const lifecycle = cluster.#lifecycle as LocalLifecycle;
       lifecycle.onClosed = onClosed;
       lifecycle.direct = direct;
       lifecycle.route = route;

@@ -68,7 +68,7 @@ export function createRuntime(
     clock: environment.clock,
     logger,
     name: () => name,
-    stop: (error) => runtime.lifecycle.halt(error),
+    stop: (error) => runtime.driver.halt(error),
     raise: (key, text) => runtime.monitor.raise(key, text),
     observe: simulatedHost?.onFault,
   });

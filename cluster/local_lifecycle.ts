@@ -55,7 +55,7 @@ export function preloadRuntime(module: NonNullable<typeof runtimeModule>): void 
 }
 
 /** Starts and stops the runtime behind a `Cluster`. */
-export class Lifecycle implements MemberLifecycle {
+export class LocalLifecycle implements MemberLifecycle {
   options: ResolvedOptions;
   readonly simulatedHost: SimulatedHost | undefined;
   readonly transport: Http2Transport | undefined;
@@ -274,14 +274,14 @@ export class Lifecycle implements MemberLifecycle {
       if (!this.#claim?.hasData) {
         awaitPartitionTable(runtime).then(() => this.early.release(), () => {}).catch(runtime.fail);
       }
-      await step("joining the cluster", () => runtime.lifecycle.start(signal));
+      await step("joining the cluster", () => runtime.driver.start(signal));
       await step("waiting for partition leaders", () => awaitLeaders(runtime, signal));
       await this.#claim?.restore(signal);
       this.early.release();
     } catch (error) {
-      this.#closing ??= runtime.lifecycle.close(false).finally(() => this.#closed());
+      this.#closing ??= runtime.driver.close(false).finally(() => this.#closed());
       await this.#closing;
-      if (runtime.lifecycle.superseded !== undefined) throw runtime.lifecycle.superseded;
+      if (runtime.driver.superseded !== undefined) throw runtime.driver.superseded;
       throw error instanceof StoppedError && runtime.failure !== undefined
         ? runtime.calls.errorOf("start", false)
         : error;
@@ -387,6 +387,6 @@ export class Lifecycle implements MemberLifecycle {
       await drainHalted(runtime, this.#requests, deadlineMs, signal);
     }
     if (this.application !== undefined) await this.application.caughtUp();
-    await runtime.lifecycle.close(!permanent);
+    await runtime.driver.close(!permanent);
   }
 }

@@ -1,13 +1,13 @@
 // @ts-nocheck: test code
 /** Simulates an edge runtime, in which `WebAssembly.Module` throws. */
 import { assert } from "@std/assert";
-import { engine } from "./hash/_kernel.ts";
-import { PlainEngine } from "./hash/_plain_kernel.ts";
+import { kernel } from "./hash/_kernel.ts";
+import { PlainKernel } from "./hash/_plain_kernel.ts";
 
 const of = WebAssembly as { Module: unknown };
 const { Module } = WebAssembly;
 of.Module = function () {
   throw new WebAssembly.CompileError("Wasm code generation disallowed by embedder");
 };
-assert(engine().run instanceof PlainEngine);
+assert(kernel().run instanceof PlainKernel);
 of.Module = Module;

@@ -107,16 +107,16 @@ class Jump extends RosterPlacement {
   }
 
   #rank(key: LookupKey, count: number): number[] {
-    const { engine } = this.#keys;
+    const { kernel } = this.#keys;
     const nodes = this.nodes.length;
     let high = this.#keys.high(key);
-    let low = engine.words[0]!;
-    const found = new Set([engine.run.jump(high, low, nodes)]);
+    let low = kernel.words[0]!;
+    const found = new Set([kernel.run.jump(high, low, nodes)]);
     for (let left = 8 + 4 * count; found.size < count && left > 0; left--) {
       // The constant avoids xorshift's fixed point at key 0.
-      high = engine.run.derive(high ^ 0x9e3779b9, low) >>> 0;
-      low = engine.words[0]!;
-      found.add(engine.run.jump(high, low, nodes));
+      high = kernel.run.derive(high ^ 0x9e3779b9, low) >>> 0;
+      low = kernel.words[0]!;
+      found.add(kernel.run.jump(high, low, nodes));
     }
     for (let node = 0; found.size < count; node++) found.add(node);
     const buckets = this.#buckets;

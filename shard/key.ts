@@ -1,5 +1,5 @@
 import { misuse } from "../kit/pure/options.ts";
-import { engine } from "./hash/_kernel.ts";
+import { kernel } from "./hash/_kernel.ts";
 import { xxh64 } from "./hash/xxh64.ts";
 
 /**
@@ -31,7 +31,7 @@ export type LookupKey = string | number | Key;
  */
 export function stringKey(text: string): Key {
   if (typeof text !== "string") throw invalidKeyError("a string", text);
-  const words = engine();
+  const words = kernel();
   return words.join(words.hashText(text));
 }
 

@@ -103,7 +103,7 @@ class Maglev extends RosterPlacement {
   #rank(key: LookupKey, count: number): number[] {
     const table = this.#table;
     const high = this.#keys.high(key);
-    let at = modulo(high, this.#keys.engine.words[0]!, table.length);
+    let at = modulo(high, this.#keys.kernel.words[0]!, table.length);
     const first = table[at]!;
     if (count === 1) return [first];
     const found = new Set([first]);
@@ -129,10 +129,10 @@ function populate(keys: KeySpace, names: readonly string[], size: number): Uint3
   const skips = new Float64Array(nodes);
   for (const [i, name] of names.entries()) {
     const high = keys.high(name);
-    const low = keys.engine.words[0]!;
+    const low = keys.kernel.words[0]!;
     next[i] = modulo(high, low, size);
-    const second = keys.engine.run.derive(high, low ^ 0x9e3779b9) >>> 0;
-    skips[i] = modulo(second, keys.engine.words[0]!, Math.max(1, size - 1)) + 1;
+    const second = keys.kernel.run.derive(high, low ^ 0x9e3779b9) >>> 0;
+    skips[i] = modulo(second, keys.kernel.words[0]!, Math.max(1, size - 1)) + 1;
   }
   for (let filled = 0;;) {
     for (let i = 0; i < nodes; i++) {

@@ -1,7 +1,7 @@
 import { assertInteger, withDefaults } from "../kit/pure/options.ts";
 import { Ring } from "./internal/_ring.ts";
 import { compareNames } from "../kit/pure/names.ts";
-import { engine } from "./hash/_kernel.ts";
+import { kernel } from "./hash/_kernel.ts";
 import type { Placement } from "./placement.ts";
 
 /** Keys that go from one node to another. */
@@ -162,7 +162,7 @@ interface Sampling {
 }
 
 function sample(before: Placement, after: Placement, { samples, add }: Sampling): void {
-  const words = engine();
+  const words = kernel();
   const texts = before.hash !== after.hash;
   const first = (placement: Placement, key: bigint | string): string | undefined =>
     placement.owners(key, Math.min(1, placement.nodes.length))[0];

@@ -65,7 +65,7 @@ class Multiprobe extends RosterPlacement {
 interface SortedTokens {
   /** The roster index of each token's node. */
   readonly nodes: Uint32Array;
-  /** The engine's resident data: the tokens, low word first, then the index over their top bits. */
+  /** The kernel's resident data: the tokens, low word first, then the index over their top bits. */
   readonly resident: Uint32Array;
   /** 64 − (bits of the index). */
   readonly shift: number;
@@ -146,21 +146,21 @@ class ProbeLocator<T> implements Locator<T> {
   }
 
   #nearest(high: number): number {
-    const { engine } = this.#keys;
+    const { kernel } = this.#keys;
     const { resident, shift } = this.#tokens;
     const nodes = this.#values.length;
-    const low = engine.words[0]!;
+    const low = kernel.words[0]!;
     if (this.#keys.native) {
-      engine.load(resident, 0);
-      return engine.run.multiprobe(high, low, RESIDENT, nodes, RESIDENT + nodes * 8, shift);
+      kernel.load(resident, 0);
+      return kernel.run.multiprobe(high, low, RESIDENT, nodes, RESIDENT + nodes * 8, shift);
     }
     const h1High = this.#hashDigits(high, low);
-    const h1Low = engine.words[0]!;
+    const h1Low = kernel.words[0]!;
     const digits = this.#keys.short ? [0, h1High] as const : [h1High, h1Low] as const;
     const h2High = this.#hashDigits(digits[0], digits[1]);
-    const h2Low = engine.words[0]!;
-    engine.load(resident, 0);
-    return engine.run.probe(
+    const h2Low = kernel.words[0]!;
+    kernel.load(resident, 0);
+    return kernel.run.probe(
       h1High,
       h1Low,
       h2High,

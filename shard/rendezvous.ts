@@ -51,7 +51,7 @@ export function rendezvous(options: HashOptions = {}): Algorithm {
 class Rendezvous extends RosterPlacement {
   readonly #keys: KeySpace;
   readonly #roster: Roster;
-  /** The engine's resident data: each node's hash, low word first. */
+  /** The kernel's resident data: each node's hash, low word first. */
   readonly #hashes: Uint32Array;
 
   constructor(keys: KeySpace, roster: Roster) {
@@ -77,21 +77,21 @@ class Rendezvous extends RosterPlacement {
   }
 
   #rank(key: LookupKey, count: number): ArrayLike<number> {
-    const { engine } = this.#keys;
+    const { kernel } = this.#keys;
     const hashes = this.#hashes;
     const nodes = hashes.length / 2;
     const high = this.#keys.high(key);
-    const low = engine.words[0]!;
+    const low = kernel.words[0]!;
     if (this.#roster.weighted) {
-      const out = engine.load(hashes, nodes * 8);
-      engine.run.scores(high, low, RESIDENT, nodes, out);
-      return rankWeighted(engine.memory, { at: out / 4, count, roster: this.#roster });
+      const out = kernel.load(hashes, nodes * 8);
+      kernel.run.scores(high, low, RESIDENT, nodes, out);
+      return rankWeighted(kernel.memory, { at: out / 4, count, roster: this.#roster });
     }
-    const best = engine.load(hashes, count * 12);
-    engine.run.rank(high, low, RESIDENT, nodes, count, best);
+    const best = kernel.load(hashes, count * 12);
+    kernel.run.rank(high, low, RESIDENT, nodes, count, best);
     const at = best / 4 + count * 2;
     const ranks: number[] = []; // a view of the memory would cost more than the ranking of ten nodes
-    for (let i = at; i < at + count; i++) ranks.push(engine.memory[i]!);
+    for (let i = at; i < at + count; i++) ranks.push(kernel.memory[i]!);
     return ranks;
   }
 }

@@ -6,7 +6,7 @@
 import { internalsOf } from "../../cluster/member/internals.ts";
 import { LeaseTime } from "../../cluster/coordination/core/sessions/lease.ts";
 import type { Engine } from "../../cluster/coordination/engine.ts";
-import type { ServiceKey } from "../../cluster/coordination/components.ts";
+import type { ComponentKey } from "../../cluster/coordination/components.ts";
 import { detached } from "../../kit/context.ts";
 import { AWAIT_PENDING_WRITES } from "../../cluster/store/caller/arguments.ts";
 import type { CountedWindow } from "../../cluster/store/core/window_count.ts";
@@ -15,7 +15,7 @@ import { type Batch, LocalCounts, type LocalHit } from "./core/local_counts.ts";
 import { FirstBatches } from "./first_batches.ts";
 import { GRANTS_STORE, ShareHolder } from "./share_holder.ts";
 
-const LOCAL_LIMITERS: ServiceKey<Map<string, LocalLimiter>> = { name: "local limiters" };
+const LOCAL_LIMITERS: ComponentKey<Map<string, LocalLimiter>> = { name: "local limiters" };
 
 const SWEEP_INTERVAL_MS = 1_000;
 /** If another member opens the window while a first batch waits, its hit keeps using the share. */
@@ -63,7 +63,7 @@ export class LocalLimiter {
 
   /** Equal limiters of one member have one share. */
   static of(engine: Engine, calls: StoreCalls<number>, options: LocalLimiterOptions): LocalLimiter {
-    const limiters = engine.services.get(LOCAL_LIMITERS, () => new Map<string, LocalLimiter>());
+    const limiters = engine.components.get(LOCAL_LIMITERS, () => new Map<string, LocalLimiter>());
     const id = limiterKey(calls.name, options);
     if (!limiters.has(id)) limiters.set(id, new LocalLimiter(engine, calls, options, id));
     return limiters.get(id)!;

@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import process from "node:process";
 import type { ClusterMessage, ClusterResponse } from "socket.io-adapter";
-import { isOutage } from "../../cluster/client/internals.ts";
+import { mayReconnect } from "../../cluster/client/internals.ts";
 import type { HostInternals } from "../../cluster/member/internals.ts";
 import { hasFeature } from "../../cluster/coordination/core/features.ts";
 import { type Logger, LogThrottle } from "../../kit/logger.ts";
@@ -85,7 +85,7 @@ export class Host {
       try {
         return await this.channel(suffix).subscribe(listener);
       } catch (error) {
-        if (!isOutage(error)) throw error;
+        if (!mayReconnect(error)) throw error;
         await pauseAtMost(this.#context!.clock, SUBSCRIBE_RETRY_MS, closed);
       }
     }

@@ -13,7 +13,7 @@ import type { ClientExclusiveOptions } from "./data/types.ts";
 import { etcdSource } from "./etcd_source.ts";
 import { routedFetch } from "./fetch.ts";
 import { HttpSource } from "./http_source.ts";
-import { defineClientInternals, defineConnector, isOutage } from "./internals.ts";
+import { defineClientInternals, defineConnector, mayReconnect } from "./internals.ts";
 import { type ClientOptions, type Settings, settingsOf } from "./options.ts";
 import { quorum } from "./quorum.ts";
 import { type ClientContext, Scope, Scopes, type TimedOptions } from "./scope.ts";
@@ -65,7 +65,7 @@ export function createClient(options: ClientOptions): PendingClient {
 
 /** Whether `createClient()` may succeed later with the same options. */
 export function mayConnectLater(error: unknown): error is Error {
-  return isOutage(error) && !((error as Error).cause instanceof UnusableResponseError);
+  return mayReconnect(error) && !((error as Error).cause instanceof UnusableResponseError);
 }
 
 async function connect(settings: Settings): Promise<ClusterClient> {

@@ -48,7 +48,7 @@ export function connectorOf(error: unknown): Connector | undefined {
   return Object(error)[CONNECTOR];
 }
 
-/** Whether a client's call failed for a cause that can pass. A restarting member looks like an old one. */
-export function isOutage(error: unknown): boolean {
+/** Whether a client that found no member to serve it may find one later. A restarting member looks like an old one. */
+export function mayReconnect(error: unknown): boolean {
   return ["unreachable", "noMajority", "timeout", "upgradePending"].includes(Object(error).reason);
 }

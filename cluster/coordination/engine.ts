@@ -13,10 +13,12 @@ import type { PeerMonitor } from "./peer_monitor.ts";
 import type { Environment } from "./strategy.ts";
 
 /** What the handles of stores, queues and channels use. A member and a client both provide it. */
-export interface Caller
-  extends
-    Environment,
-    Pick<MemberContext, "fail" | "logger" | "state" | "watchers" | "calls" | "services" | "pacer"> {
+export interface Caller extends
+  Environment,
+  Pick<
+    MemberContext,
+    "fail" | "logger" | "state" | "watchers" | "calls" | "components" | "pacer"
+  > {
   readonly local: Pick<LocalMember, "leaseMs" | "timing" | "failoverMs" | "hasQuorum">;
   readonly data: {
     /** The protocol level of the data plane. */

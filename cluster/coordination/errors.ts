@@ -37,3 +37,20 @@ export class ClusterError extends Error {
     this.outcome = options.outcome ?? "not-done";
   }
 }
+
+const OUTAGES: ReadonlySet<string> = /* @__PURE__ */ new Set([
+  "databaseUnavailable",
+  "diskFailed",
+  "noLeader",
+  "noMajority",
+  "overloaded",
+  "restoring",
+  "timeout",
+  "tooFewReplicas",
+  "unreachable",
+]);
+
+/** Whether a call that failed so can succeed later, with no change to the caller's configuration. */
+export function isOutage(error: unknown): boolean {
+  return error instanceof ClusterError && OUTAGES.has(error.reason);
+}

@@ -17,7 +17,7 @@ import type { PeerMonitor } from "./peer_monitor.ts";
 import type { ShutdownWork } from "./shutdown_work.ts";
 import type { Environment, Strategy } from "./strategy.ts";
 import type { ClusterView } from "./view.ts";
-import type { Services } from "./components.ts";
+import type { Components } from "./components.ts";
 
 /** This member's identity, session and lease. Each read gives the current value. */
 export type LocalMember = Pick<
@@ -72,7 +72,7 @@ export interface MemberContext extends Environment, Faults {
   readonly monitor: Pick<PeerMonitor, "reportOf" | "declareKind" | "raise" | "exits">;
   /** Named requests between members. */
   readonly rpc: MemberRpc;
-  readonly services: Services;
+  readonly components: Components;
   /** Runs the user code of this thread in slices. */
   readonly pacer: Pacer;
   /** Authenticated streams between members, by protocol name. */

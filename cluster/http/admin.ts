@@ -16,7 +16,7 @@ import { ClusterError } from "../coordination/errors.ts";
 import { operatorHost } from "../member/operator/host.ts";
 import { hasBearerSecret } from "./bearer.ts";
 import type { ApiOptions } from "./limits.ts";
-import type { HttpContext } from "../member/monitoring/monitoring_context.ts";
+import type { MonitoringContext } from "../member/monitoring/monitoring_context.ts";
 import { loadModule } from "../../kit/load_module.ts";
 
 type Body = Readonly<Record<string, unknown>>;
@@ -91,7 +91,7 @@ export const ADMIN_OPERATIONS: Readonly<Record<string, AdminOperation>> = {
 export async function handleAdminRequest(
   c: Context,
   operation: AdminOperation,
-  { cluster, options, runtime }: HttpContext,
+  { cluster, options, runtime }: MonitoringContext,
   limits: Required<ApiOptions>,
 ): Promise<Response> {
   if (options.secret === undefined) {

@@ -7,13 +7,13 @@ import { Hono as App } from "hono";
 import type { Hono } from "../../transport/http2.ts";
 import { mountStatus } from "../member/monitoring/status/monitor.ts";
 import { type ApiOptions, limitsOf } from "./limits.ts";
-import type { HttpContext } from "../member/monitoring/monitoring_context.ts";
+import type { MonitoringContext } from "../member/monitoring/monitoring_context.ts";
 import { ADMIN_OPERATIONS, handleAdminRequest } from "./admin.ts";
 import { notJoined, type Read, READS } from "./reads.ts";
 import { WatchStreams } from "./streams.ts";
 import { addNotFound } from "./not_found.ts";
 
-export function apiRoutes(context: HttpContext, options: ApiOptions): Hono {
+export function apiRoutes(context: MonitoringContext, options: ApiOptions): Hono {
   const { cluster, counts } = context;
   const limits = limitsOf(options);
   const app = new App();

@@ -15,13 +15,13 @@ import { clusterMetrics } from "../member/monitoring/metrics/cluster_metrics.ts"
 import { ClusterCounts } from "../member/monitoring/counts.ts";
 import { metricsJson } from "../member/monitoring/documents.ts";
 import type { ApiOptions } from "./limits.ts";
-import type { HttpContext } from "../member/monitoring/monitoring_context.ts";
+import type { MonitoringContext } from "../member/monitoring/monitoring_context.ts";
 import type { Engine } from "../coordination/engine.ts";
 import { forwarded } from "./forward.ts";
 
 /** The API, the metrics and `forward()` of one member. */
 export class MemberHttp {
-  readonly #context: HttpContext;
+  readonly #context: MonitoringContext;
   readonly registry: Registry;
   #runtime: MemberRuntime | undefined;
 
@@ -69,7 +69,7 @@ export class MemberHttp {
 
 /** See `Cluster.forward()`. It runs on the application side. */
 export async function forward(
-  { cluster, options: { tls }, counts, runtime }: Pick<HttpContext, "cluster" | "options"> & {
+  { cluster, options: { tls }, counts, runtime }: Pick<MonitoringContext, "cluster" | "options"> & {
     readonly counts: Pick<ClusterCounts, "addForward">;
     readonly runtime: () => Engine | undefined;
   },

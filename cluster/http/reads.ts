@@ -14,10 +14,10 @@ import {
   roleOf,
 } from "../member/monitoring/documents.ts";
 import { confirmedController } from "../member/monitoring/confirmed.ts";
-import type { HttpContext } from "../member/monitoring/monitoring_context.ts";
+import type { MonitoringContext } from "../member/monitoring/monitoring_context.ts";
 
 /** Handles one route. */
-export type Read = (c: Context, context: HttpContext) => Response | Promise<Response>;
+export type Read = (c: Context, context: MonitoringContext) => Response | Promise<Response>;
 
 /** The handlers by path. */
 export const READS: Readonly<Record<string, Read>> = {
@@ -52,7 +52,7 @@ export function notJoined(c: Context): Response {
   return c.json({ error: "this member has not joined a cluster yet" }, 503, { "retry-after": "1" });
 }
 
-function document(c: Context, context: HttpContext): Response {
+function document(c: Context, context: MonitoringContext): Response {
   return tagged(c, context.cluster.version, () => clusterJson(context));
 }
 
@@ -67,7 +67,7 @@ function tagged(c: Context, version: number, body: () => object): Response {
 }
 
 /** Independent of the other members, since a restart fixes no outage. */
-function liveness(c: Context, { cluster, runtime }: HttpContext): Response {
+function liveness(c: Context, { cluster, runtime }: MonitoringContext): Response {
   const failure = runtime()?.failure;
   return c.json(
     { success: failure === undefined, message: failure ?? "healthy", epoch: cluster.version },
@@ -75,7 +75,7 @@ function liveness(c: Context, { cluster, runtime }: HttpContext): Response {
   );
 }
 
-function ready(c: Context, context: HttpContext): Response {
+function ready(c: Context, context: MonitoringContext): Response {
   const { ready, reasons } = context.cluster.health;
   const { members, partitions, version } = countedView(context);
   return c.json({
@@ -88,7 +88,7 @@ function ready(c: Context, context: HttpContext): Response {
   }, ready ? 200 : 503);
 }
 
-function partitionStats(c: Context, context: HttpContext): Response {
+function partitionStats(c: Context, context: MonitoringContext): Response {
   const view = countedView(context);
   return c.json({
     epoch: view.version,
@@ -100,7 +100,7 @@ function partitionStats(c: Context, context: HttpContext): Response {
   });
 }
 
-function nodes(c: Context, { cluster: { members, version } }: HttpContext): Response {
+function nodes(c: Context, { cluster: { members, version } }: MonitoringContext): Response {
   const limit = wholeNumber(c, "limit", 50);
   const offset = wholeNumber(c, "offset", 0);
   if (limit === undefined || limit < 1 || limit > 1_000 || offset === undefined) {
@@ -118,7 +118,7 @@ function nodes(c: Context, { cluster: { members, version } }: HttpContext): Resp
   });
 }
 
-function consensusLeader(c: Context, { cluster, runtime }: HttpContext): Response {
+function consensusLeader(c: Context, { cluster, runtime }: MonitoringContext): Response {
   const leader = confirmedController(runtime());
   if (leader === undefined) return c.json({ error: "there is no controller" }, 404);
   return c.json({
@@ -131,7 +131,7 @@ function consensusLeader(c: Context, { cluster, runtime }: HttpContext): Respons
   });
 }
 
-function consensusStats(c: Context, context: HttpContext): Response {
+function consensusStats(c: Context, context: MonitoringContext): Response {
   const now = confirmedController(context.runtime());
   return c.json({
     epoch: context.cluster.version,
@@ -146,7 +146,7 @@ function consensusStats(c: Context, context: HttpContext): Response {
   });
 }
 
-function where(c: Context, { cluster }: HttpContext): Response {
+function where(c: Context, { cluster }: MonitoringContext): Response {
   const key = c.req.query("key");
   if (key === undefined) return c.json({ error: "'key' must be given" }, 400);
   if (cluster.partitions.length === 0) return notJoined(c);

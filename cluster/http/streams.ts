@@ -9,7 +9,7 @@ import type { RuntimeContext } from "../member/runtime_context.ts";
 import type { ClusterEvent } from "../member/monitoring/event_map.ts";
 import type { ClusterView } from "../coordination/view.ts";
 import { eventStreamHeaders } from "../../dashboard/event_stream.ts";
-import type { HttpContext } from "../member/monitoring/monitoring_context.ts";
+import type { MonitoringContext } from "../member/monitoring/monitoring_context.ts";
 import { wholeNumber } from "./reads.ts";
 import {
   changeBetween,
@@ -28,7 +28,7 @@ type Sink = ReadableStreamDefaultController<Uint8Array>;
 
 /** The open streams of a member that has joined. */
 export class WatchStreams {
-  readonly #context: HttpContext;
+  readonly #context: MonitoringContext;
   readonly #runtime: RuntimeContext;
   readonly #maxStreams: number;
   /** View subscribers, with the last view that each was sent. */
@@ -40,7 +40,7 @@ export class WatchStreams {
   #heartbeat: ReturnType<typeof setInterval> | undefined;
   #ended = false;
 
-  constructor(context: HttpContext, maxStreams: number) {
+  constructor(context: MonitoringContext, maxStreams: number) {
     this.#context = context;
     this.#runtime = context.runtime()!;
     this.#maxStreams = maxStreams;

@@ -10,7 +10,7 @@ import type { Command, Outcome } from "../coordination/core/commands.ts";
 import { NO_STATE, type State } from "../coordination/core/state.ts";
 import { Backups } from "./backup/backups.ts";
 import { LocalInventory } from "./monitoring/inventory/local.ts";
-import { ClientService } from "./relay/client_relay.ts";
+import { ClientRelay } from "./relay/client_relay.ts";
 import { type ClusterHealth, failedHealth } from "./monitoring/health.ts";
 import { memberPacer } from "./monitoring/overload.ts";
 import { PeerMonitor } from "../coordination/peer_monitor.ts";
@@ -29,7 +29,7 @@ import type { DataContext } from "../store/partition_data.ts";
 import { DataPlane } from "../store/server/data_plane.ts";
 import type { Persistence } from "../store/server/persistence.ts";
 import type { ReplicaQuery } from "../coordination/controller/replica_query.ts";
-import { StoreClient } from "../store/caller/store_caller.ts";
+import { StoreCaller } from "../store/caller/store_caller.ts";
 import { causeOfStall } from "../store/caller/failures.ts";
 import type { Transfer } from "../store/transfer.ts";
 import type { MemberRpc } from "../../transport/rpc/member_rpc.ts";
@@ -42,11 +42,11 @@ import { upgradePending } from "../coordination/protocol.ts";
 import type { Endpoint } from "../coordination/engine.ts";
 import type { ApplicationThread } from "../coordination/member_context.ts";
 import type { MemberEngine } from "./runtime_context.ts";
-import { Services } from "../coordination/components.ts";
+import { Components } from "../coordination/components.ts";
 import { memberHealth } from "./monitoring/member_health.ts";
 import type { MemberRuntimeOptions } from "./runtime_options.ts";
 import { createMemberRpc, serveModules } from "./runtime_rpc.ts";
-import { RuntimeLifecycle } from "./runtime_driver.ts";
+import { RuntimeDriver } from "./runtime_driver.ts";
 
 /** A running member. */
 export class MemberRuntime implements DataContext, MemberEngine {
@@ -54,9 +54,9 @@ export class MemberRuntime implements DataContext, MemberEngine {
   readonly tolerate: DataContext["tolerate"];
   failure: string | undefined;
   readonly application: ApplicationThread | undefined;
-  readonly services: Services = new Services();
-  readonly #endpoints = new Services();
-  readonly lifecycle: RuntimeLifecycle;
+  readonly components: Components = new Components();
+  readonly #endpoints = new Components();
+  readonly driver: RuntimeDriver;
   readonly strategy: Strategy;
   readonly monitor: PeerMonitor;
   readonly pacer: DataContext["pacer"];
@@ -65,10 +65,10 @@ export class MemberRuntime implements DataContext, MemberEngine {
   readonly data: DataPlane;
   readonly sender: PartitionSender;
   readonly calls: Calls;
-  readonly requests: StoreClient;
+  readonly requests: StoreCaller;
   readonly backups: Backups;
   readonly inventory: LocalInventory;
-  readonly clients: ClientService;
+  readonly clients: ClientRelay;
   readonly persistence: Persistence;
   readonly unencryptedConnections: () => number;
   readonly soleReplicas: SoleReplicas = new SoleReplicas(this);
@@ -113,10 +113,10 @@ export class MemberRuntime implements DataContext, MemberEngine {
     this.pacer = memberPacer(this);
     const views = new Views(options.name);
     this.view = views.of(NO_STATE);
-    const lifecycle = this.lifecycle = new RuntimeLifecycle(this, views, options);
+    const driver = this.driver = new RuntimeDriver(this, views, options);
     this.strategy = this.local = options.strategy({
-      changed: (state) => runStep(() => lifecycle.changed(state), this.fail),
-      sessionChanged: () => runStep(() => lifecycle.sessionChanged(), this.fail),
+      changed: (state) => runStep(() => driver.changed(state), this.fail),
+      sessionChanged: () => runStep(() => driver.sessionChanged(), this.fail),
       unreachable: () => this.monitor.unreachable,
       fullMembers: () => this.data.budget.fullMembers,
       memoryReport: () => this.data.budget.memoryReport,
@@ -140,7 +140,7 @@ export class MemberRuntime implements DataContext, MemberEngine {
     this.rpc = createMemberRpc(this, options);
     this.monitor = new PeerMonitor(this, {
       probes: backendOf(this.coordination)!.hasConsensus !== false,
-      changed: () => lifecycle.checkHealth(),
+      changed: () => driver.checkHealth(),
       faults,
     });
     this.leaderships = new Leaderships({
@@ -152,8 +152,7 @@ export class MemberRuntime implements DataContext, MemberEngine {
       untilMs: () => this.strategy.leaseExpiresMs,
       isShuttingDown: () => this.shutdown.hasBegun,
       caughtUp: application && (() => application.caughtUp()),
-      release: (epochs) =>
-        lifecycle.send({ type: "release", member: this.strategy.member, epochs }),
+      release: (epochs) => driver.send({ type: "release", member: this.strategy.member, epochs }),
     });
     this.assignments = new HandoffCoordinator({
       clock,
@@ -167,7 +166,7 @@ export class MemberRuntime implements DataContext, MemberEngine {
           partitions[partition]?.storeGeneration === undefined || partitions[partition].loading
         );
         if (own.length === 0) return; // the store's leader reports its in-sync replicas
-        lifecycle.send({ type: "markInSync", member: this.strategy.member, replicas: own });
+        driver.send({ type: "markInSync", member: this.strategy.member, replicas: own });
       },
     });
     this.sender = createSender(this, this.soleReplicas);
@@ -181,18 +180,18 @@ export class MemberRuntime implements DataContext, MemberEngine {
         this.leaderships.epochOf(partition) ?? this.soleReplicas.epochOf(partition),
       isHandedOff: (partition, added) =>
         !hasOwnData || this.assignments.isComplete(partition, added),
-      checkHealth: () => lifecycle.checkHealth(),
+      checkHealth: () => driver.checkHealth(),
     });
-    this.requests = new StoreClient(this, this.data, {
+    this.requests = new StoreCaller(this, this.data, {
       id: options.writer,
       causeOf: (partition) => causeOfStall(this, partition),
     });
     this.backups = new Backups(this, this.options.secret !== undefined);
     this.inventory = new LocalInventory(this);
-    this.clients = new ClientService(this, options.clients);
+    this.clients = new ClientRelay(this, options.clients);
     this.rpc.respond(PAGE, (request) => this.sender.handle(request));
     serveModules(this);
-    lifecycle.healthStatus = this.health.status;
+    driver.healthStatus = this.health.status;
   }
 
   connect<T>(endpoint: Endpoint<T>): T {
@@ -218,7 +217,7 @@ export class MemberRuntime implements DataContext, MemberEngine {
   /** The cluster's health as this member sees it. */
   get health(): ClusterHealth {
     if (this.failure !== undefined) return failedHealth(this.failure);
-    return memberHealth(this, !this.lifecycle.isClosed && this.lifecycle.isCurrent);
+    return memberHealth(this, !this.driver.isClosed && this.driver.isCurrent);
   }
 
   async propose(command: Command, signal?: AbortSignal): Promise<Outcome> {
@@ -231,7 +230,7 @@ export class MemberRuntime implements DataContext, MemberEngine {
     } catch (error) {
       throw error instanceof StoppedError ? this.calls.errorOf("change the cluster") : error;
     }
-    if (outcome.done && this.lifecycle.isCurrent) {
+    if (outcome.done && this.driver.isCurrent) {
       const { number } = outcome;
       await this.until(({ version }) => version >= number, "see the change", signal);
     }

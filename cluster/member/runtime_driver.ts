@@ -18,7 +18,7 @@ import type { MemberRuntimeOptions } from "./runtime_options.ts";
 import { haltMember } from "./shutdown/halt.ts";
 
 /** Starts a member's components, passes state changes to them, and stops them. */
-export class RuntimeLifecycle {
+export class RuntimeDriver {
   /** Whether replay has caught up. Replayed states must have no side effects. */
   isCurrent: boolean = false;
   isClosed: boolean = false;

@@ -7,7 +7,7 @@ import type { MemberFaults } from "../coordination/faults.ts";
 import type { ApplicationThread } from "../coordination/member_context.ts";
 import type { Environment, Strategy, StrategyOptions } from "../coordination/strategy.ts";
 import type { Persistence } from "../store/server/persistence.ts";
-import type { ClientServiceOptions } from "./relay/client_relay.ts";
+import type { ClientRelayOptions } from "./relay/client_relay.ts";
 import type { AssignmentCall } from "./handoff/assignments.ts";
 import type { ClusterEvent } from "./monitoring/event_map.ts";
 import type { ResolvedOptions } from "./resolved_options.ts";
@@ -45,6 +45,6 @@ export interface MemberRuntimeOptions extends Environment {
   /** Loads or deletes the application's data for a partition. */
   readonly applyAssignment: (partition: number, call: AssignmentCall) => unknown;
   readonly emit: (event: ClusterEvent) => void;
-  readonly clients: ClientServiceOptions;
+  readonly clients: ClientRelayOptions;
   readonly application: ApplicationThread | undefined;
 }

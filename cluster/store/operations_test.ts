@@ -4,7 +4,7 @@ import { AsyncLocalStorage } from "node:async_hooks";
 import { describe, it } from "node:test";
 import { Machines } from "../acceptance/_harness.ts";
 import { clusterOf, range, usageOf } from "./_harness.ts";
-import { StoreClient } from "./caller/store_caller.ts";
+import { StoreCaller } from "./caller/store_caller.ts";
 import { operation } from "./core/operation.ts";
 import { runtimeOf } from "./wal/_harness.ts";
 import { WALL_TIME } from "./wire/methods.ts";
@@ -276,7 +276,7 @@ describe("a store's handle", () => {
         local: {},
       };
       let sent = 0;
-      const client = new StoreClient(context, { route: () => sent++ }, {
+      const client = new StoreCaller(context, { route: () => sent++ }, {
         id: "a",
         causeOf: () => ["timeout", ""],
       });

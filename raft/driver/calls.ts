@@ -28,7 +28,7 @@ import {
   validateAddresses,
 } from "./change_check.ts";
 import { BARRIER_DATA, CommandEncoder, encodeCommand } from "./command.ts";
-import type { Engine, PendingTransfer } from "./node_runtime.ts";
+import type { NodeRuntime, PendingTransfer } from "./node_runtime.ts";
 import { LostResult } from "./lost_result.ts";
 import type { Committed, Pending, ProposalSink } from "./pending.ts";
 import { failProposal } from "./proposals.ts";
@@ -45,11 +45,11 @@ export class Calls<Result> {
   committed = 0;
   /** Proposals that failed, by reason. */
   readonly failures: Tally = new Tally();
-  readonly #engine: Engine<Result>;
+  readonly #runtime: NodeRuntime<Result>;
   readonly #encoder = new CommandEncoder();
 
-  constructor(engine: Engine<Result>) {
-    this.#engine = engine;
+  constructor(runtime: NodeRuntime<Result>) {
+    this.#runtime = runtime;
   }
 
   propose(command: Uint8Array, options: ProposeOptions): Promise<Committed<Result>> {
@@ -60,7 +60,7 @@ export class Calls<Result> {
           `Cannot propose as 'command' must be a Uint8Array: current value is of type ${typeof command}`,
         );
       }
-      const { options: { maxCommandBytes }, view, proposals } = this.#engine;
+      const { options: { maxCommandBytes }, view, proposals } = this.#runtime;
       const sink = this.#sink(resolve, reject);
       if (options.signal?.aborted) return sink.failed("not-proposed", "aborted", "");
       if (command.length > maxCommandBytes) {
@@ -81,7 +81,7 @@ export class Calls<Result> {
   }
 
   async barrier(options: ProposeOptions): Promise<Index> {
-    const { view, proposals, down } = this.#engine;
+    const { view, proposals, down } = this.#runtime;
     const { index } = await new Promise<Committed<Result>>((resolve, reject) => {
       const sink = this.#sink(resolve, reject);
       const pending = this.#pending(BARRIER_DATA, options, sink);
@@ -93,12 +93,12 @@ export class Calls<Result> {
   }
 
   readIndex(options: CallOptions): Promise<Index> {
-    const byRound = !this.#engine.options.leaseReads;
+    const byRound = !this.#runtime.options.leaseReads;
     return this.#read(options, { untilApplied: true, byRound, retries: true });
   }
 
   async verifyLeader(options: CallOptions): Promise<void> {
-    const { view } = this.#engine;
+    const { view } = this.#runtime;
     const { term } = view;
     if (view.role !== "leader") throw new ReadError("notLeader", view.hint);
     await this.#read(options, { untilApplied: false, byRound: true, retries: false });
@@ -106,8 +106,8 @@ export class Calls<Result> {
   }
 
   transfer(to: NodeId | undefined, options: CallOptions): Promise<void> {
-    const engine = this.#engine;
-    const { clock, timeoutMs } = engine.options;
+    const runtime = this.#runtime;
+    const { clock, timeoutMs } = runtime.options;
     const { signal } = options;
     return new Promise((resolve, reject) => {
       const waitMs = resolveTimeoutMs("timeoutMs", options, timeoutMs);
@@ -115,7 +115,7 @@ export class Calls<Result> {
       const end = (complete: () => void) => {
         signal?.removeEventListener("abort", abort);
         cancel();
-        if (engine.transfer === transfer) engine.transfer = undefined;
+        if (runtime.transfer === transfer) runtime.transfer = undefined;
         complete();
       };
       const transfer: PendingTransfer = {
@@ -123,18 +123,18 @@ export class Calls<Result> {
         failed: (reason) => end(() => reject(new TransferError(reason))),
       };
       const abort = () => transfer.failed("aborted");
-      if (engine.down !== undefined) return transfer.failed(engine.down);
+      if (runtime.down !== undefined) return transfer.failed(runtime.down);
       if (signal?.aborted) return abort();
-      engine.transfer?.failed("replaced");
-      engine.transfer = transfer;
+      runtime.transfer?.failed("replaced");
+      runtime.transfer = transfer;
       signal?.addEventListener("abort", abort, { once: true });
       cancel = clock.setTimer(waitMs, () => transfer.failed("timeout"));
-      engine.driver.feed({ type: "transferLeadership", ...(to !== undefined && { to }) });
+      runtime.driver.feed({ type: "transferLeadership", ...(to !== undefined && { to }) });
     });
   }
 
   snapshot({ signal }: { readonly signal?: AbortSignal }): Promise<SnapshotMeta> {
-    const { down, snapshots } = this.#engine;
+    const { down, snapshots } = this.#runtime;
     return new Promise((resolve, reject) => {
       if (down !== undefined) return reject(new Error(`Cannot take a snapshot (${down})`));
       if (signal?.aborted) return reject(signal.reason);
@@ -147,7 +147,7 @@ export class Calls<Result> {
 
   async change(change: ConfigChange, options: ChangeOptions): Promise<Index> {
     const { expectedConfigIndex } = options;
-    const { view, proposals, down } = this.#engine;
+    const { view, proposals, down } = this.#runtime;
     const withoutEnqueueTimeout = { ...options, enqueueTimeoutMs: Infinity };
     const { doneBy } = this.#deadlines(withoutEnqueueTimeout);
     const problem = this.#validateChange(change, options);
@@ -179,7 +179,7 @@ export class Calls<Result> {
     change: ConfigChange,
     { force, signal }: ChangeOptions,
   ): ChangeRejection | undefined | Promise<ChangeRejection | undefined> {
-    const { view, core, options, transport } = this.#engine;
+    const { view, core, options, transport } = this.#runtime;
     if (view.role !== "leader") return undefined; // only the leader validates
     const checked: CheckedChange = {
       self: options.id,
@@ -199,7 +199,7 @@ export class Calls<Result> {
     options: CallOptions,
     kind: Pick<PendingRead, "untilApplied" | "byRound" | "retries">,
   ): Promise<Index> {
-    const { reads, view, options: { clock, timeoutMs } } = this.#engine;
+    const { reads, view, options: { clock, timeoutMs } } = this.#runtime;
     const { signal } = options;
     return new Promise((resolve, reject) => {
       const fail = (reason: ReadError["reason"], cause: unknown) =>
@@ -219,7 +219,7 @@ export class Calls<Result> {
         },
         failed: (reason) => {
           signal?.removeEventListener("abort", abort);
-          fail(reason, this.#engine.failure);
+          fail(reason, this.#runtime.failure);
         },
       };
       signal?.addEventListener("abort", abort, { once: true });
@@ -233,7 +233,7 @@ export class Calls<Result> {
     options: ProposeOptions,
     sink: AbortableSink<Result>,
   ): void {
-    const { down, forwarding, options: { forwardProposals } } = this.#engine;
+    const { down, forwarding, options: { forwardProposals } } = this.#runtime;
     if (down !== undefined) return sink.failed("not-proposed", down, "");
     if (!forwardProposals) return sink.failed("not-proposed", "notLeader", "");
     const { session } = options;
@@ -242,7 +242,7 @@ export class Calls<Result> {
   }
 
   #deadlines(options: ProposeOptions): { enqueueBy: number; doneBy: number } {
-    const { clock, enqueueTimeoutMs, timeoutMs } = this.#engine.options;
+    const { clock, enqueueTimeoutMs, timeoutMs } = this.#runtime.options;
     const now = clock.now();
     return {
       enqueueBy: now + resolveTimeoutMs("enqueueTimeoutMs", options, enqueueTimeoutMs),
@@ -288,10 +288,10 @@ export class Calls<Result> {
     outcome: ProposalOutcome,
     reason: ProposalFailure,
     detail: string,
-    cause: Error | undefined = this.#engine.failure,
+    cause: Error | undefined = this.#runtime.failure,
   ): ProposalError {
     this.failures.add(reason);
-    return new ProposalError({ outcome, reason, detail, leader: this.#engine.view.hint, cause });
+    return new ProposalError({ outcome, reason, detail, leader: this.#runtime.view.hint, cause });
   }
 
   #abortable(
@@ -310,7 +310,7 @@ export class Calls<Result> {
 
   /** Waits until the group leaves the joint configuration at `index`, or until `doneBy`. */
   #waitToLeaveJoint(index: Index, doneBy: number, signal: AbortSignal | undefined): Promise<void> {
-    const { view, options: { clock }, down } = this.#engine;
+    const { view, options: { clock }, down } = this.#runtime;
     return new Promise((resolve, reject) => {
       const fail = (reason: ProposalFailure) =>
         reject(
@@ -331,7 +331,7 @@ export class Calls<Result> {
         else fail(reason);
       };
       const abort = () => end("aborted");
-      const forget = view.whenConfigStable(index, () => end(this.#engine.down));
+      const forget = view.whenConfigStable(index, () => end(this.#runtime.down));
       const cancel = clock.setTimer(doneBy - clock.now(), () => end("timeout"));
       signal?.addEventListener("abort", abort, { once: true });
     });

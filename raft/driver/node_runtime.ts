@@ -39,7 +39,7 @@ export interface PendingTransfer {
 }
 
 /** The internal components of a `RaftNode`. */
-export class Engine<Result> {
+export class NodeRuntime<Result> {
   readonly options: ResolvedRaftNodeOptions<Result>;
   readonly core: RaftCore;
   readonly view: GroupView;
@@ -158,9 +158,11 @@ export class Engine<Result> {
    * Opens the stores, restores the state machine and starts. A failure closes the stores and the
    * transport.
    */
-  static async open<Result>(options: ResolvedRaftNodeOptions<Result>): Promise<Engine<Result>> {
+  static async open<Result>(
+    options: ResolvedRaftNodeOptions<Result>,
+  ): Promise<NodeRuntime<Result>> {
     const { log, snapshots, stateMachine, maxBatchCommands } = options;
-    let engine: Engine<Result> | undefined;
+    let runtime: NodeRuntime<Result> | undefined;
     try {
       const recovered = await log.open(() => snapshots.open());
       const appliedOnDisk = await readAppliedOnDisk(stateMachine, recovered);
@@ -171,22 +173,22 @@ export class Engine<Result> {
         stateMachine,
         appliedOnDisk,
         maxBatchCommands,
-        unencodable: (error) => engine!.announcer.unencodable(error),
-        applied: (entries, results) => engine!.#appliedEntries(entries, results),
-        restored: (meta) => engine!.#restored(meta),
+        unencodable: (error) => runtime!.announcer.unencodable(error),
+        applied: (entries, results) => runtime!.#appliedEntries(entries, results),
+        restored: (meta) => runtime!.#restored(meta),
         sessionApplied: (session, index, result) =>
-          engine!.forwarding.sessionApplied(session, index, result),
-        onFailure: (cause) => engine!.#halt(new Error("The state machine failed", { cause })),
+          runtime!.forwarding.sessionApplied(session, index, result),
+        onFailure: (cause) => runtime!.#halt(new Error("The state machine failed", { cause })),
       });
       const { snapshot } = opened;
       if (snapshot !== undefined) {
         await applier.begin(snapshot, () => snapshots.read(snapshot.id));
       }
-      engine = new Engine(options, opened, applier);
-      engine.transport.serve();
-      engine.driver.start();
-      engine.#discoverStorageIds();
-      return engine;
+      runtime = new NodeRuntime(options, opened, applier);
+      runtime.transport.serve();
+      runtime.driver.start();
+      runtime.#discoverStorageIds();
+      return runtime;
     } catch (error) {
       await closeResources(options);
       throw error;

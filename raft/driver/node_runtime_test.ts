@@ -49,7 +49,7 @@ async function refused<T>(group: Group, promise: Promise<T>): Promise<readonly s
   return [error.outcome, error.reason];
 }
 
-describe("Engine", () => {
+describe("NodeRuntime", () => {
   it("does not append a command forwarded by a non-member", async () => {
     const group = new Group();
     await group.bootstrap(abc);

@@ -19,7 +19,7 @@ import {
 } from "./call_options.ts";
 import type { MemberChange } from "../core/contract.ts";
 import { Calls } from "../driver/calls.ts";
-import { Engine } from "../driver/node_runtime.ts";
+import { NodeRuntime } from "../driver/node_runtime.ts";
 import { closeResources } from "../driver/close_resources.ts";
 import type { Committed } from "../driver/pending.ts";
 import type { Index, NodeId, SnapshotMeta } from "../core/entry.ts";
@@ -76,13 +76,13 @@ import type { RaftNodeStats, RaftNodeStatus } from "./node_status.ts";
 export class RaftNode<Result = unknown> implements AsyncDisposable {
   /** The node's events. */
   readonly events: TypedEventTarget<RaftNodeEventMap>;
-  readonly #engine: Engine<Result>;
+  readonly #runtime: NodeRuntime<Result>;
   readonly #calls: Calls<Result>;
 
-  private constructor(engine: Engine<Result>) {
-    this.#engine = engine;
-    this.#calls = new Calls(engine);
-    this.events = engine.announcer.events;
+  private constructor(runtime: NodeRuntime<Result>) {
+    this.#runtime = runtime;
+    this.#calls = new Calls(runtime);
+    this.events = runtime.announcer.events;
   }
 
   /**
@@ -104,22 +104,22 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
       await closeResources(options);
       throw error;
     }
-    return new RaftNode(await Engine.open(resolved));
+    return new RaftNode(await NodeRuntime.open(resolved));
   }
 
   /** The local node ID. */
   get id(): NodeId {
-    return this.#engine.options.id;
+    return this.#runtime.options.id;
   }
 
   /** The error that halted the node, if any. */
   get failure(): Error | undefined {
-    return this.#engine.failure;
+    return this.#runtime.failure;
   }
 
   /** The current status. */
   get status(): RaftNodeStatus {
-    const { core, view, applier, snapshots, options } = this.#engine;
+    const { core, view, applier, snapshots, options } = this.#runtime;
     const { lastIndex, lastTerm, durableIndex, commitIndex, progress } = core.status;
     return Object.freeze({
       id: options.id,
@@ -136,40 +136,40 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
       appliedIndex: applier.position.index,
       snapshot: snapshots.latest,
       peers: progress,
-      unreachable: this.#engine.transport.unreachable,
+      unreachable: this.#runtime.transport.unreachable,
     });
   }
 
   /** Counters and gauges. */
   get stats(): RaftNodeStats {
-    const engine = this.#engine;
-    const { quorumsLost, preVotesRefused } = engine.core.counts;
+    const runtime = this.#runtime;
+    const { quorumsLost, preVotesRefused } = runtime.core.counts;
     return Object.freeze({
-      driver: engine.driver.stats,
-      transport: engine.transport.stats,
-      log: engine.options.log.stats,
+      driver: runtime.driver.stats,
+      transport: runtime.transport.stats,
+      log: runtime.options.log.stats,
       proposalsCommitted: this.#calls.committed,
       proposalsFailed: this.#calls.failures.counts,
-      proposalsQueued: engine.proposals.queued,
-      unappliedBytes: engine.proposals.unappliedBytes,
-      forwarded: engine.forwarding.pending,
-      readsPending: engine.reads.pending,
-      entriesApplied: engine.entriesApplied,
-      entriesWaiting: engine.applier.waiting,
-      sessions: engine.applier.sessions,
-      roles: engine.roles.counts,
+      proposalsQueued: runtime.proposals.queued,
+      unappliedBytes: runtime.proposals.unappliedBytes,
+      forwarded: runtime.forwarding.pending,
+      readsPending: runtime.reads.pending,
+      entriesApplied: runtime.entriesApplied,
+      entriesWaiting: runtime.applier.waiting,
+      sessions: runtime.applier.sessions,
+      roles: runtime.roles.counts,
       quorumsLost,
       preVotesRefused,
-      oldestEntryAgeMs: engine.snapshots.oldestEntryAgeMs,
-      snapshots: Object.freeze({ ...engine.snapshots.counts }),
-      refused: engine.announcer.refusals.counts,
+      oldestEntryAgeMs: runtime.snapshots.oldestEntryAgeMs,
+      snapshots: Object.freeze({ ...runtime.snapshots.counts }),
+      refused: runtime.announcer.refusals.counts,
       durations: Object.freeze({
-        commit: engine.proposals.durations.stats,
-        persist: engine.driver.durations.stats,
-        apply: engine.applier.durations.stats,
-        snapshot: engine.snapshots.durations.stats,
-        snapshotSend: engine.snapshots.sendDurations.stats,
-        restore: engine.applier.restoreDurations.stats,
+        commit: runtime.proposals.durations.stats,
+        persist: runtime.driver.durations.stats,
+        apply: runtime.applier.durations.stats,
+        snapshot: runtime.snapshots.durations.stats,
+        snapshotSend: runtime.snapshots.sendDurations.stats,
+        restore: runtime.applier.restoreDurations.stats,
       }),
     });
   }
@@ -180,7 +180,7 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
    * @throws {TypeError} When the transport has no routes of its own, as a shared or in-memory one.
    */
   routes(): Hono {
-    const transport: Transport & { routes?(): Hono } = this.#engine.options.transport;
+    const transport: Transport & { routes?(): Hono } = this.#runtime.options.transport;
     if (transport.routes === undefined) {
       throw new TypeError(
         "Cannot give routes as the node's transport has none: omit 'transport', or mount the routes of the transport that it shares",
@@ -196,7 +196,7 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
   watch(options: { readonly signal?: AbortSignal } = {}): AsyncIterableIterator<RaftNodeStatus> {
     return watch({
       current: () => this.status,
-      subscribe: (change, end) => this.#engine.announcer.watchers.subscribe(change, end),
+      subscribe: (change, end) => this.#runtime.announcer.watchers.subscribe(change, end),
     }, options);
   }
 
@@ -275,7 +275,7 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
    * @throws {ProposalError} When the change was not committed, or there is no such member.
    */
   promote(id: NodeId, options: ChangeOptions = {}): Promise<Index> {
-    const address = this.#engine.view.addresses.get(id);
+    const address = this.#runtime.view.addresses.get(id);
     if (address === undefined) {
       return Promise.reject(
         new ProposalError({
@@ -315,7 +315,7 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
    * The configuration is unchanged, and a wrong address is harmless.
    */
   suggestAddress(id: NodeId, address: string): void {
-    this.#engine.transport.suggest(id, address);
+    this.#runtime.transport.suggest(id, address);
   }
 
   /**
@@ -332,7 +332,7 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
 
   /** Starts an election now. With `leaseReads`, it has no effect until the lease has expired. */
   campaign(): void {
-    this.#engine.driver.feed({ type: "campaign" });
+    this.#runtime.driver.feed({ type: "campaign" });
   }
 
   /**
@@ -340,7 +340,7 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
    * election. Has no effect with `leaseReads`, since the leader may still be using its lease.
    */
   forgetLeader(): void {
-    this.#engine.driver.feed({ type: "forgetLeader" });
+    this.#runtime.driver.feed({ type: "forgetLeader" });
   }
 
   /**
@@ -348,7 +348,7 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
    * whose heartbeats arrive while its entries do not. Otherwise {@link transferLeadership} is faster.
    */
   stepDown(): void {
-    this.#engine.driver.feed({ type: "stepDown" });
+    this.#runtime.driver.feed({ type: "stepDown" });
   }
 
   /**
@@ -358,7 +358,7 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
    * still commit. Idempotent.
    */
   close(): Promise<void> {
-    return this.#engine.close();
+    return this.#runtime.close();
   }
 
   /** The same as {@link RaftNode.close}. */

@@ -7,11 +7,11 @@
  * never call back, and initialize the scratch memory that they read. Only the resident region
  * persists between calls, as a cache of one placement's node hashes.
  */
-import { ENGINE_HEX } from "./_kernel_bytes.ts";
+import { KERNEL_HEX } from "./_kernel_bytes.ts";
 import {
-  type EngineFunctions,
-  type EngineMemory,
   INPUT_BYTES,
+  type KernelFunctions,
+  type KernelMemory,
   OUTPUT_HIGH,
   OUTPUT_LOW,
   PAGE_BYTES,
@@ -20,14 +20,14 @@ import {
   STATE,
   STATE_BYTES,
 } from "./_kernel_memory.ts";
-import { PlainEngine } from "./_plain_kernel.ts";
+import { PlainKernel } from "./_plain_kernel.ts";
 
 export { RESIDENT, STATE_BYTES, TOKENS_PER_CALL } from "./_kernel_memory.ts";
 
-/** An engine's functions and memory. */
+/** A kernel's functions and memory. */
 interface Started {
-  readonly run: EngineFunctions;
-  readonly memory: EngineMemory;
+  readonly run: KernelFunctions;
+  readonly memory: KernelMemory;
 }
 
 /** Uses WebAssembly, or JavaScript if it is missing or disallowed, as in edge runtimes. */
@@ -36,14 +36,14 @@ function start(): Started {
     const memory = new WebAssembly.Memory({ initial: 2 });
     return { run: instantiate(memory), memory };
   } catch {
-    const plain = new PlainEngine();
+    const plain = new PlainKernel();
     return { run: plain, memory: plain };
   }
 }
 
 /** Instantiates the module with the WebAssembly string builtins where the runtime has them. */
-function instantiate(memory: WebAssembly.Memory): EngineFunctions {
-  const bytes = Uint8Array.from(ENGINE_HEX.match(/../g)!, (digits) => parseInt(digits, 16));
+function instantiate(memory: WebAssembly.Memory): KernelFunctions {
+  const bytes = Uint8Array.from(KERNEL_HEX.match(/../g)!, (digits) => parseInt(digits, 16));
   const compile = WebAssembly.Module as new (
     bytes: Uint8Array<ArrayBuffer>,
     options: { readonly builtins: string[] },
@@ -53,12 +53,12 @@ function instantiate(memory: WebAssembly.Memory): EngineFunctions {
   return new WebAssembly.Instance(new compile(bytes, { builtins: ["js-string"] }), {
     env: { memory },
     "wasm:js-string": strings,
-  }).exports as unknown as EngineFunctions;
+  }).exports as unknown as KernelFunctions;
 }
 
-export class Engine {
+export class Kernel {
   /** The instance's exported functions. */
-  readonly run: EngineFunctions;
+  readonly run: KernelFunctions;
   /** Low and high word of the last result. */
   words!: Uint32Array;
   /** The whole memory as words. */
@@ -72,7 +72,7 @@ export class Engine {
    * ns on V8 15.
    */
   readonly hashText: (text: string) => number;
-  readonly #pages: EngineMemory;
+  readonly #pages: KernelMemory;
   readonly #encoder = new TextEncoder();
 
   constructor() {
@@ -185,9 +185,9 @@ export class Engine {
   }
 }
 
-let shared: Engine | undefined;
+let shared: Kernel | undefined;
 
-/** Returns the shared engine, creating it on first use. */
-export function engine(): Engine {
-  return shared ??= new Engine();
+/** Returns the shared kernel, creating it on first use. */
+export function kernel(): Kernel {
+  return shared ??= new Kernel();
 }

@@ -1,7 +1,7 @@
-// Written by tasks/wasm/build.ts from engine.as.txt and text.wat beside it: do not edit.
+// Written by tasks/wasm/build.ts from kernel.as.txt and text.wat beside it: do not edit.
 
-/** The WebAssembly module of the engine (3542 bytes), in hexadecimal: gzip sees its repetitions, which base64 hides. */
-export const ENGINE_HEX: string =
+/** The WebAssembly module of the kernel (3542 bytes), in hexadecimal: gzip sees its repetitions, which base64 hides. */
+export const KERNEL_HEX: string =
   "0061736d010000000182011460017f0060037e7f7f017e60047e7e7e7e017e60027f7f017e6000017e60067e7e7f" +
   "7f7f7e017f60017e017e60027f7f0060057f7f7f7f7f0060000060067f7f7f7f7f7f0060087f7f7f7f7f7f7f7f01" +
   "7f60067f7f7f7f7f7f017f60037f7f7f017f60017f017f6000017f60027f7f017f5e770160016f017f60036f6311" +

@@ -1,7 +1,7 @@
-/** The interface and memory layout shared by the WebAssembly and JavaScript engines. */
+/** The interface and memory layout shared by the WebAssembly and JavaScript kernels. */
 
-/** The functions of an engine; 64-bit arguments are passed as high and low word. */
-export interface EngineFunctions {
+/** The functions of a kernel; 64-bit arguments are passed as high and low word. */
+export interface KernelFunctions {
   /**
    * High word of a string's XXH64, or −1 if it is non-ASCII or too long, or string builtins are
    * missing.
@@ -43,8 +43,8 @@ export interface EngineFunctions {
   derive(high: number, low: number): number;
 }
 
-/** An engine's memory. Growing it replaces `buffer`. */
-export interface EngineMemory {
+/** A kernel's memory. Growing it replaces `buffer`. */
+export interface KernelMemory {
   readonly buffer: ArrayBufferLike;
   grow(pages: number): void;
 }

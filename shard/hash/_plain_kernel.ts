@@ -1,10 +1,10 @@
 /**
- * The engine in plain JavaScript, for runtimes that compile no WebAssembly: the same functions on the same memory as
+ * The kernel in plain JavaScript, for runtimes that compile no WebAssembly: the same functions on the same memory as
  * `tasks/wasm/kernel.as.txt`, where each is described.
  */
 import {
-  type EngineFunctions,
-  type EngineMemory,
+  type KernelFunctions,
+  type KernelMemory,
   OUTPUT_HIGH,
   OUTPUT_LOW,
   PAGE_BYTES,
@@ -40,7 +40,7 @@ function round(lane: Word, word: Word): Word {
   return lane.plus(word.times(P2)).rotate(31).times(P1);
 }
 
-export class PlainEngine implements EngineFunctions, EngineMemory {
+export class PlainKernel implements KernelFunctions, KernelMemory {
   buffer: ArrayBuffer = new ArrayBuffer(0);
   #bytes!: Uint8Array;
   #words!: Uint32Array;

@@ -27,7 +27,7 @@ describe("xxh64", () => {
     }
   });
 
-  it("xxh64.hash() equals a naive implementation around the size of the engine's input", () => {
+  it("xxh64.hash() equals a naive implementation around the size of the kernel's input", () => {
     for (const length of [10_922, 32_767, 32_768, 32_769, 65_536, 100_001]) {
       const input = Uint8Array.from({ length }, (_, i) => i % 251);
       assertEquals(xxh64.hash(input), naiveXxh64(input), `length ${length}`);

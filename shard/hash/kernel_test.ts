@@ -3,38 +3,38 @@ import { assert, assertEquals, assertNotEquals } from "@std/assert";
 import fc from "fast-check";
 import { describe, it } from "node:test";
 import { naiveXxh64, utf8 } from "../_harness_naive.ts";
-import { Engine, engine, RESIDENT } from "./_kernel.ts";
-import { PlainEngine } from "./_plain_kernel.ts";
+import { Kernel, kernel, RESIDENT } from "./_kernel.ts";
+import { PlainKernel } from "./_plain_kernel.ts";
 
 const SEED = 20260104;
 
-/** Creates an engine with a substitute for the global `WebAssembly`. */
-function engineWith(other: object | undefined): Engine {
+/** Creates a kernel with a substitute for the global `WebAssembly`. */
+function kernelWith(other: object | undefined): Kernel {
   const of = globalThis as { WebAssembly: unknown };
   const { WebAssembly } = globalThis;
   try {
     of.WebAssembly = other;
-    return new Engine();
+    return new Kernel();
   } finally {
     of.WebAssembly = WebAssembly;
   }
 }
 
-function hashed(by: Engine, text: string): bigint {
+function hashed(by: Kernel, text: string): bigint {
   const high = by.hashText(text);
   return BigInt(high) << 32n | BigInt(by.words[0]!);
 }
 
-const fast = engine();
+const fast = kernel();
 const { Memory, Module, Instance } = WebAssembly;
-const slow = engineWith({
+const slow = kernelWith({
   Memory,
   Instance,
   Module: function (bytes: BufferSource) {
     return new Module(bytes); // ignores js-string builtins
   },
 });
-const scripted = engineWith(undefined);
+const scripted = kernelWith(undefined);
 const skip = fast.run.hashAscii("") === -1 && "no js-string builtins in this runtime";
 
 /**
@@ -52,18 +52,18 @@ const shapes: readonly (readonly [string, (text: string) => string])[] = [
   ["wide and joined", (text) => `京${text}`.slice(1, 14) + text.slice(13)],
 ];
 
-describe("the engine", () => {
-  it("Engine.hashText() without builtins falls back to JavaScript", () => {
+describe("the kernel", () => {
+  it("Kernel.hashText() without builtins falls back to JavaScript", () => {
     assertEquals(slow.run.hashAscii("a"), -1);
     assertEquals(hashed(slow, "a"), 0xd24ec4f1a98c6e5bn);
   });
 
-  it("Engine.hashText() with builtins stays inside the instance for ASCII", { skip }, () => {
+  it("Kernel.hashText() with builtins stays inside the instance for ASCII", { skip }, () => {
     assertNotEquals(fast.run.hashAscii("a"), -1);
     assertEquals(hashed(fast, "a"), 0xd24ec4f1a98c6e5bn);
   });
 
-  it("Engine.hashText() equals a naive implementation at every length and in every shape", () => {
+  it("Kernel.hashText() equals a naive implementation at every length and in every shape", () => {
     const plain = Array.from({ length: 300 }, (_, i) => String.fromCharCode(i * 89 & 127)).join("");
     for (let length = 0; length <= 300; length++) {
       const text = plain.slice(0, length);
@@ -81,7 +81,7 @@ describe("the engine", () => {
     }
   });
 
-  it("Engine.hashText() detects non-ASCII at any position without affecting the next call", () => {
+  it("Kernel.hashText() detects non-ASCII at any position without affecting the next call", () => {
     const units = ["\u0080", "\u00ff", "\u0100", "\u0141", "\u8000", "\ud83d", "\udc00"];
     for (const length of [1, 7, 8, 9, 31, 32, 33, 47, 64, 70]) {
       const plain = "k".repeat(length);
@@ -95,7 +95,7 @@ describe("the engine", () => {
     }
   });
 
-  it("Engine.hashText() is the same with and without builtins for any text", { skip }, () => {
+  it("Kernel.hashText() is the same with and without builtins for any text", { skip }, () => {
     const text = fc.oneof(
       fc.string({ unit: "binary-ascii", maxLength: 300 }),
       fc.string({ unit: "binary", maxLength: 300 }),
@@ -113,23 +113,23 @@ describe("the engine", () => {
   });
 });
 
-describe("the engine in plain JavaScript", () => {
+describe("the kernel in plain JavaScript", () => {
   const word = fc.oneof(
     fc.integer({ min: 0, max: 0xffff_ffff }),
     fc.constantFrom(0, 1, 0x7fff_ffff, 0x8000_0000, 0xffff_ffff),
   );
-  /** Compares both engines' results after the same calls. */
-  function same(of: (engine: Engine) => unknown): void {
+  /** Compares both kernels' results after the same calls. */
+  function same(of: (kernel: Kernel) => unknown): void {
     assertEquals(of(scripted), of(fast));
   }
 
   it("is used only if WebAssembly is missing or cannot be compiled", () => {
-    assert(!(fast.run instanceof PlainEngine) && !(slow.run instanceof PlainEngine));
-    assert(scripted.run instanceof PlainEngine);
+    assert(!(fast.run instanceof PlainKernel) && !(slow.run instanceof PlainKernel));
+    assert(scripted.run instanceof PlainKernel);
     const refuses = function () {
       throw new WebAssembly.CompileError("code generation is disallowed");
     };
-    assert(engineWith({ Memory, Instance, Module: refuses }).run instanceof PlainEngine);
+    assert(kernelWith({ Memory, Instance, Module: refuses }).run instanceof PlainKernel);
   });
 
   it("matches WebAssembly for every function", () => {
@@ -140,16 +140,16 @@ describe("the engine in plain JavaScript", () => {
         const nodes = words.length / 2;
         const count = some % nodes + 1;
         same(({ run }) => run.jump(high, low, some % 100_000 + 1) >>> 0);
-        same((engine) => engine.join(engine.run.derive(high, low) >>> 0));
-        same((engine) => {
-          const out = engine.load(words, nodes * 8);
-          engine.run.scores(high, low, RESIDENT, nodes, out);
-          return engine.memory.slice(out / 4, out / 4 + 2 * nodes);
+        same((kernel) => kernel.join(kernel.run.derive(high, low) >>> 0));
+        same((kernel) => {
+          const out = kernel.load(words, nodes * 8);
+          kernel.run.scores(high, low, RESIDENT, nodes, out);
+          return kernel.memory.slice(out / 4, out / 4 + 2 * nodes);
         });
-        same((engine) => {
-          const best = engine.load(words, count * 12);
-          engine.run.rank(high, low, RESIDENT, nodes, count, best);
-          return engine.memory.slice(best / 4 + 2 * count, best / 4 + 3 * count);
+        same((kernel) => {
+          const best = kernel.load(words, count * 12);
+          kernel.run.rank(high, low, RESIDENT, nodes, count, best);
+          return kernel.memory.slice(best / 4 + 2 * count, best / 4 + 3 * count);
         });
       }),
       { seed: SEED, numRuns: 1_000 },
@@ -160,14 +160,14 @@ describe("the engine in plain JavaScript", () => {
     const chunks = fc.array(fc.uint8Array({ maxLength: 80 }), { maxLength: 6 });
     fc.assert(
       fc.property(chunks, fc.integer({ min: 1, max: 300 }), (list, count) => {
-        same((engine) => {
-          engine.run.reset();
-          for (const chunk of list) engine.write(chunk);
-          const before = engine.join(engine.run.digest() >>> 0);
-          engine.run.tokens(250, count);
+        same((kernel) => {
+          kernel.run.reset();
+          for (const chunk of list) kernel.write(chunk);
+          const before = kernel.join(kernel.run.digest() >>> 0);
+          kernel.run.tokens(250, count);
           const tokens = [new Uint32Array(count), new Uint32Array(count)] as const;
-          engine.readTokens(...tokens, 0, count);
-          return [before, tokens, engine.join(engine.run.digest() >>> 0)];
+          kernel.readTokens(...tokens, 0, count);
+          return [before, tokens, kernel.join(kernel.run.digest() >>> 0)];
         });
       }),
       { seed: SEED, numRuns: 300 },

@@ -1,24 +1,24 @@
-import { engine, STATE_BYTES } from "./_kernel.ts";
+import { kernel, STATE_BYTES } from "./_kernel.ts";
 import type { HashFamily, HashStream } from "./family.ts";
 
 class Xxh64Stream implements HashStream {
   readonly #state = new Uint8Array(STATE_BYTES);
 
   constructor() {
-    const words = engine();
+    const words = kernel();
     words.run.reset();
     words.save(this.#state);
   }
 
   write(bytes: Uint8Array): void {
-    const words = engine();
+    const words = kernel();
     words.restore(this.#state);
     words.write(bytes);
     words.save(this.#state);
   }
 
   digest(): bigint {
-    const words = engine();
+    const words = kernel();
     words.restore(this.#state);
     return words.join(words.run.digest() >>> 0);
   }
@@ -42,7 +42,7 @@ export const xxh64: HashFamily = /* @__PURE__ */ Object.freeze({
   name: "xxh64",
   bits: 64,
   hash(bytes: Uint8Array): bigint {
-    const words = engine();
+    const words = kernel();
     return words.join(words.hashBytes(bytes));
   },
   stream: (): HashStream => new Xxh64Stream(),

@@ -1,5 +1,5 @@
 import { misuse, withDefaults } from "../../kit/pure/options.ts";
-import { type Engine, engine } from "../hash/_kernel.ts";
+import { type Kernel, kernel } from "../hash/_kernel.ts";
 import type { HashFamily } from "../hash/family.ts";
 import { xxh64 } from "../hash/xxh64.ts";
 import { NotEnoughNodesError } from "../errors.ts";
@@ -8,12 +8,12 @@ import type { LookupOptions } from "../placement.ts";
 
 /**
  * Converts keys, strings and names to word pairs with one hash family. The low word is stored in
- * `engine.words[0]`.
+ * `kernel.words[0]`.
  */
 export class KeySpace {
-  readonly engine: Engine = engine();
+  readonly kernel: Kernel = kernel();
   readonly family: HashFamily;
-  /** Whether hashing stays inside the engine. */
+  /** Whether hashing stays inside the kernel. */
   readonly native: boolean;
   /** Whether hashes have 32 bits only. */
   readonly short: boolean;
@@ -29,7 +29,7 @@ export class KeySpace {
   /** High word of a ready hash, or of the hash of a string or a number. */
   high(key: LookupKey): number {
     if (typeof key === "string") {
-      return this.native ? this.engine.hashText(key) : this.split(this.hash(key));
+      return this.native ? this.kernel.hashText(key) : this.split(this.hash(key));
     }
     if (typeof key !== "bigint") {
       if (Number.isSafeInteger(key)) return this.high(`${key}`);
@@ -47,8 +47,8 @@ export class KeySpace {
   stretched(key: LookupKey): number {
     const high = this.high(key);
     if (!this.short) return high;
-    const low = this.engine.words[0]!;
-    this.engine.words[0] = 0;
+    const low = this.kernel.words[0]!;
+    this.kernel.words[0] = 0;
     return low;
   }
 
@@ -62,7 +62,7 @@ export class KeySpace {
   }
 
   split(value: bigint): number {
-    this.engine.words[0] = Number(value & 0xffff_ffffn);
+    this.kernel.words[0] = Number(value & 0xffff_ffffn);
     return Number(value >> 32n);
   }
 
@@ -71,7 +71,7 @@ export class KeySpace {
     const words = new Uint32Array(names.length * 2);
     for (const [i, name] of names.entries()) {
       const high = this.high(name);
-      words[2 * i] = this.engine.words[0]!;
+      words[2 * i] = this.kernel.words[0]!;
       words[2 * i + 1] = high;
     }
     return words;

@@ -5,7 +5,7 @@ import { filterTokens, mergeTokens, RingTable, sortTokens } from "./_ring_table.
 import { compareNames } from "../../kit/pure/names.ts";
 import { type Roster, spread } from "./_roster.ts";
 import { makeTokens, tokenCount, tokenCounts } from "./_tokens.ts";
-import type { Engine } from "../hash/_kernel.ts";
+import type { Kernel } from "../hash/_kernel.ts";
 import type { LookupKey } from "../key.ts";
 import type { Node } from "../node.ts";
 import type { Locator, LookupOptions, Placement } from "../placement.ts";
@@ -196,7 +196,7 @@ class RingLocator<T> implements Locator<T> {
   /** Maximum owner count on the fast path. */
   readonly #plain: number;
   readonly #native: boolean;
-  readonly #engine: Engine;
+  readonly #kernel: Kernel;
   readonly #high: Uint32Array;
   readonly #buckets: Uint32Array;
   readonly #shift: number;
@@ -220,7 +220,7 @@ class RingLocator<T> implements Locator<T> {
     this.#have = roster.names.length;
     this.#plain = Math.min(7, this.#have);
     this.#native = keys.native;
-    this.#engine = keys.engine;
+    this.#kernel = keys.kernel;
     this.#high = table.high;
     this.#buckets = table.buckets;
     this.#shift = table.shift;
@@ -237,7 +237,7 @@ class RingLocator<T> implements Locator<T> {
       return this.#lookUp(key, count, options);
     }
     const high = this.#native && typeof key === "string"
-      ? this.#engine.hashText(key)
+      ? this.#kernel.hashText(key)
       : this.#keys.stretched(key);
     const tokens = this.#high;
     let at = this.#buckets[high >>> this.#shift]!;
@@ -280,7 +280,7 @@ class RingLocator<T> implements Locator<T> {
 
   /** Returns the index of the first token at or above the key, wrapping around. */
   #find(high: number): number {
-    const at = this.#table.find(high, this.#engine.words[0]!);
+    const at = this.#table.find(high, this.#kernel.words[0]!);
     return at === this.#high.length ? 0 : at;
   }
 

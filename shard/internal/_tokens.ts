@@ -52,16 +52,16 @@ interface Target {
 }
 
 function fillNative(
-  { engine }: KeySpace,
+  { kernel }: KeySpace,
   name: string,
   { tokens: { high, low }, at, count }: Target,
 ): void {
-  engine.run.reset();
-  engine.writeText(name);
+  kernel.run.reset();
+  kernel.writeText(name);
   for (let made = 0; made < count; made += TOKENS_PER_CALL) {
     const part = Math.min(TOKENS_PER_CALL, count - made);
-    engine.run.tokens(made, part);
-    engine.readTokens(high, low, at + made, part);
+    kernel.run.tokens(made, part);
+    kernel.readTokens(high, low, at + made, part);
   }
 }
 

@@ -1,4 +1,4 @@
-;; Inserted into the compiled engine.as.txt, after its memory import. Rebuild with `deno run -A tasks/wasm/build.ts`.
+;; Inserted into the compiled kernel.as.txt, after its memory import. Rebuild with `deno run -A tasks/wasm/build.ts`.
 ;;
 ;; Hashes a JavaScript string without a host call per character: the js-string builtins copy its UTF-16 units into a GC
 ;; array, and from there they go through XXH64 eight at a time. To read them one by one with charCodeAt is as fast on V8 13.6 and takes
@@ -11,7 +11,7 @@
 
 ;; High word of the XXH64 of an ASCII text, whose low word goes to RESULT; -1 if the text is not ASCII or too long (or, once in 2^32,
 ;; by chance). Between calls $scratch holds only ASCII, so reading ahead to a multiple of eight is harmless.
-;; It duplicates the engine's xxh64, because three calls through memory add 4 ns to 57 (measured on V8 15).
+;; It duplicates the kernel's xxh64, because three calls through memory add 4 ns to 57 (measured on V8 15).
 (func (export "hashAscii") (param $text externref) (result i32)
   (local $n i32) (local $whole i32) (local $i i32) (local $from (ref $units))
   (local $even i64) (local $odd i64) (local $all i64) (local $word i64)

@@ -1,10 +1,10 @@
 // An engine in which a timer throws on request.
 import { BroadcastChannel } from "node:worker_threads";
 import { runEngine } from "../../../engine.ts";
-import { RuntimeLifecycle } from "../../member/runtime_driver.ts";
+import { RuntimeDriver } from "../../member/runtime_driver.ts";
 
-const { start } = RuntimeLifecycle.prototype;
-RuntimeLifecycle.prototype.start = function (signal) {
+const { start } = RuntimeDriver.prototype;
+RuntimeDriver.prototype.start = function (signal) {
   new BroadcastChannel("engine").onmessage = () =>
     this.runtime.clock.setTimer(0, () => {
       throw new TypeError("a bug");

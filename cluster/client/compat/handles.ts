@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { ClientEngine } from "../data/caller.ts";
+import type { ClientCaller } from "../data/caller.ts";
 import type { ClientQueues } from "../../services/queues/client/queues.ts";
 import { sendablePolicy } from "../../client/data/stores.ts";
 import type { ClientStore } from "../../client/data/types.ts";
@@ -18,34 +18,34 @@ import { clientStore } from "./store.ts";
 type Methods = Record<string, (...args: unknown[]) => unknown>;
 
 export function compatibleStore<V>(
-  engine: ClientEngine,
+  caller: ClientCaller,
   handle: ClientStore<V>,
   name: string,
   options: StoreOptions | undefined,
 ): ClientStore<V> {
-  return withFallback(engine, handle, () => {
+  return withFallback(caller, handle, () => {
     const { ttlMs = Infinity } = options ?? {};
     const policy = sendablePolicy(options ?? {}) as StoreOptions;
     return FOR_ADAPTER in Object(options)
-      ? adapterStore(engine.session, name, policy)
-      : clientStore(engine.session, name, { ttlMs }, { policy });
+      ? adapterStore(caller.session, name, policy)
+      : clientStore(caller.session, name, { ttlMs }, { policy });
   });
 }
 
 export function compatibleQueue<Handle extends { readonly name: string }>(
-  engine: ClientEngine,
+  caller: ClientCaller,
   queues: ClientQueues,
   handle: Handle,
 ): Handle {
   return withFallback(
-    engine,
+    caller,
     handle,
-    () => ({ ...handle, ...queueCalls(engine, queues, handle.name) }),
+    () => ({ ...handle, ...queueCalls(caller, queues, handle.name) }),
   );
 }
 
 function withFallback<T extends object>(
-  { data }: ClientEngine,
+  { data }: ClientCaller,
   handle: T,
   create: () => object,
 ): T {

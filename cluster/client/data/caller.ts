@@ -1,5 +1,5 @@
 /**
- * A client's stand-in for a member's engine. It runs the members' `StoreClient`, whose operations
+ * A client's stand-in for a member's engine. It runs the members' `StoreCaller`, whose operations
  * take the session's link in place of the data plane.
  *
  * @module
@@ -11,17 +11,17 @@ import { timingOf } from "../../coordination/core/timing.ts";
 import type { Caller, Endpoint } from "../../coordination/engine.ts";
 import { ClusterError } from "../../coordination/errors.ts";
 import { partitioner } from "../../coordination/placement/partitioner.ts";
-import { Services } from "../../coordination/components.ts";
+import { Components } from "../../coordination/components.ts";
 import { Calls } from "../../../kit/calls.ts";
 import { LogThrottle } from "../../../kit/logger.ts";
 import { Watchers } from "../../../kit/watch.ts";
-import { StoreClient } from "../../store/caller/store_caller.ts";
+import { StoreCaller } from "../../store/caller/store_caller.ts";
 import type { Cause } from "../../store/caller/failures.ts";
 import type { RequestContext } from "../../store/caller/member.ts";
 import { type Operation, REFUSED, type Result } from "../../store/core/operation.ts";
 import { StoreStats } from "../../store/stats.ts";
 import type { Callback } from "../../../transport/rpc/method.ts";
-import { isOutage } from "../internals.ts";
+import { mayReconnect } from "../internals.ts";
 import type { ClientContext } from "../scope.ts";
 import type { ClientEnvironment } from "./environment.ts";
 import type { Link } from "./link.ts";
@@ -35,14 +35,14 @@ const REPORT_INTERVAL_MS = 1_000;
 const UNEXPLAINED: Cause = ["timeout", "no response came. Check the members' load and connections"];
 
 /** What the handles of a client run on. */
-export class ClientEngine implements Caller, RequestContext {
+export class ClientCaller implements Caller, RequestContext {
   readonly clock: Caller["clock"];
   readonly wallMs: Caller["wallMs"];
   readonly random: Caller["random"];
   readonly defer: Caller["defer"];
   readonly logger: Caller["logger"];
   readonly pacer: Caller["pacer"];
-  readonly services: Services = new Services();
+  readonly components: Components = new Components();
   readonly calls: Calls = new Calls();
   readonly watchers: Watchers = new Watchers();
   /** The remote endpoints, by name. */
@@ -50,7 +50,7 @@ export class ClientEngine implements Caller, RequestContext {
   readonly session: Session;
   readonly order: ClientOrder;
   readonly policies: DeclaredPolicies;
-  readonly requests: StoreClient;
+  readonly requests: StoreCaller;
   readonly data: { level: number; readonly clockSkewMs: 0; readonly stats: StoreStats };
   /** It has only the protocol level and the leaders. These three are set by the first link. */
   state: State = NO_STATE;
@@ -92,7 +92,7 @@ export class ClientEngine implements Caller, RequestContext {
       replica: () => undefined,
     };
     this.data = data;
-    this.requests = new StoreClient(this, data, {
+    this.requests = new StoreCaller(this, data, {
       id,
       timeoutMs: context.settings.timeoutMs,
       isRelayed: true,
@@ -141,7 +141,7 @@ export class ClientEngine implements Caller, RequestContext {
     if (this.#isConnecting) return;
     this.#isConnecting = true;
     this.session.request({ type: "ready" }).catch((error) => {
-      if (!(error instanceof ClusterError) || isOutage(error)) return;
+      if (!(error instanceof ClusterError) || mayReconnect(error)) return;
       this.requests.failAll((mayHaveRun) =>
         mayHaveRun
           ? new ClusterError(

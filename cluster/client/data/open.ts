@@ -23,7 +23,7 @@ import { clientStoreOf } from "../../store/store.ts";
 import type { ClusterClient } from "../client.ts";
 import type { ClientContext } from "../scope.ts";
 import { ClientChannels } from "../../services/channels/client/channels.ts";
-import { ClientEngine } from "./caller.ts";
+import { ClientCaller } from "./caller.ts";
 import { type ClientEnvironment, environmentOf } from "./environment.ts";
 import { ClientLocks } from "../../services/jobs/client/locks.ts";
 import { SingleSends } from "../../member/relay/order.ts";
@@ -51,12 +51,12 @@ export async function openData(
   context: ClientContext,
   environment: ClientEnvironment = environmentOf(context.settings),
 ): Promise<ClientData> {
-  const engine = new ClientEngine(context, environment);
-  const { session, policies, requests, order } = engine;
+  const caller = new ClientCaller(context, environment);
+  const { session, policies, requests, order } = caller;
   try {
     await session.request({ type: "ready" }, { signal: context.settings.signal });
   } catch (error) {
-    engine.close();
+    caller.close();
     throw error;
   }
   // Workers and locks have their own, so that no renewal waits behind the program's calls.
@@ -69,29 +69,29 @@ export async function openData(
       return JSON.parse((await leases.request(ordered, { timeoutMs })).value);
     },
   });
-  const queues = new ClientQueues(engine);
+  const queues = new ClientQueues(caller);
   const channels = new ClientChannels(session, environment, order.id);
   const objectCalls = new SingleSends(order.id);
-  engine.endpoints.set("stores", new ClientStores(engine)).set("queues", queues)
+  caller.endpoints.set("stores", new ClientStores(caller)).set("queues", queues)
     .set("channels", channels).set("bullmq", clientBullmq(leases));
   const internals: HostInternals = {
     release: RELEASE,
     waiting: environment.waiting,
-    onStart: (listener) => listener(engine),
-    part: (name, make) => engine.services.get({ name }, () => make(internals)),
+    onStart: (listener) => listener(caller),
+    part: (name, make) => caller.components.get({ name }, () => make(internals)),
     running(action) {
       if (requests.isClosed) throw new StoppedError(action);
-      return engine;
+      return caller;
     },
   };
-  const host = { ...internals, partition: (key: string) => engine.partition(key) };
+  const host = { ...internals, partition: (key: string) => caller.partition(key) };
   return {
     internals,
     store: <V>(name: string, options?: ClientStoreOptions) =>
-      Object.freeze(compatibleStore(engine, clientStoreOf<V>(name, options, host), name, options)),
+      Object.freeze(compatibleStore(caller, clientStoreOf<V>(name, options, host), name, options)),
     objects: (kind) => clientObjects(session, objectCalls, kind),
     queue<T, R>(name: string, options?: QueueOptions) {
-      const handle = compatibleQueue(engine, queues, queueClientOf<T, R>(name, host));
+      const handle = compatibleQueue(caller, queues, queueClientOf<T, R>(name, host));
       const policy = policyOf(options);
       if (policy !== undefined) policies.declare(name, policy);
       return Object.freeze<ClientQueue<T, R>>({
@@ -104,7 +104,7 @@ export async function openData(
     exclusive: (name, work, options) => locks.exclusive(name, work, options),
     drain: () => Promise.all([workers.stop(), locks.stop(), session.drain(() => requests.isBusy)]),
     close() {
-      for (const part of [engine, leases, channels]) part.close();
+      for (const part of [caller, leases, channels]) part.close();
     },
   };
 }

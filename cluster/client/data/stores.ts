@@ -3,7 +3,7 @@ import type { Stores } from "../../store/caller/endpoint.ts";
 import { NO_SETTINGS, type ReadSettings, StoreOperations } from "../../store/caller/operations.ts";
 import type { DeclaredPolicy } from "../../store/caller/policy.ts";
 import { AWAIT_COMMIT, operation, type Value } from "../../store/core/operation.ts";
-import type { ClientEngine } from "./caller.ts";
+import type { ClientCaller } from "./caller.ts";
 
 const asValue = (served: unknown): Value => served as Value;
 
@@ -14,11 +14,11 @@ export function sendablePolicy({ evict, maxBytes, persist }: DeclaredPolicy): De
 
 /** The remote endpoint of stores. */
 export class ClientStores extends StoreOperations implements Omit<Stores, "entries"> {
-  readonly #engine: ClientEngine;
+  readonly #caller: ClientCaller;
 
-  constructor(engine: ClientEngine) {
-    super(engine);
-    this.#engine = engine;
+  constructor(caller: ClientCaller) {
+    super(caller);
+    this.#caller = caller;
   }
 
   /** `nearest` is linearizable too, since the next member's replica could lack this client's writes. */
@@ -31,11 +31,11 @@ export class ClientStores extends StoreOperations implements Omit<Stores, "entri
     const argument = (from === "leader" ? 0 : ANY_REPLICA) |
       (awaitsPendingWrites ? AWAIT_COMMIT : 0);
     const get = operation("get", key, null, argument);
-    return this.#engine.requests.run(partition, get, { signal, isOrdered: true }, asValue);
+    return this.#caller.requests.run(partition, get, { signal, isOrdered: true }, asValue);
   }
 
   configure(...[name, evict, maxBytes, persist]: Parameters<Stores["configure"]>): void {
     if ((evict ?? maxBytes ?? persist) === undefined) return;
-    this.#engine.policies.declareStore(name, sendablePolicy({ evict, maxBytes, persist }));
+    this.#caller.policies.declareStore(name, sendablePolicy({ evict, maxBytes, persist }));
   }
 }

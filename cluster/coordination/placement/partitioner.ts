@@ -1,5 +1,5 @@
 import { assertInteger, misuse } from "../../../kit/pure/options.ts";
-import { engine } from "../../../shard/hash/_kernel.ts";
+import { kernel } from "../../../shard/hash/_kernel.ts";
 import { md5 } from "../../../shard/hash/md5.ts";
 import { MAX_PARTITIONS, type PartitionId } from "./partition_id.ts";
 
@@ -36,7 +36,7 @@ export function partitioner(partitions: number, hash: PartitionHash = "xxh64"): 
 }
 
 function byXxh64(partitions: number): Partitioner {
-  const words = engine();
+  const words = kernel();
   const { hashText } = words;
   const carry = 2 ** 32 % partitions;
   return (key) => {

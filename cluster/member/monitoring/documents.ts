@@ -6,22 +6,22 @@
 import { confirmedController, confirmedView } from "../monitoring/confirmed.ts";
 import { partitionName } from "../../coordination/placement/partition_id.ts";
 import type { ClusterView, Member, Partition } from "../../coordination/view.ts";
-import type { HttpContext } from "./monitoring_context.ts";
+import type { MonitoringContext } from "./monitoring_context.ts";
 
 /** The replication factor. */
-export function wantedReplicas({ runtime, options }: HttpContext): number {
+export function wantedReplicas({ runtime, options }: MonitoringContext): number {
   const configured = runtime()?.state.members.map(({ replicas }) => replicas) ?? [];
   return Math.max(0, ...configured) || options.replicas;
 }
 
 /** The view from which numbers are reported; see {@link confirmedView}. */
-export function countedView({ cluster, runtime }: HttpContext): ClusterView {
+export function countedView({ cluster, runtime }: MonitoringContext): ClusterView {
   const running = runtime();
   return running === undefined ? cluster : confirmedView(running);
 }
 
 /** What the Go clients read to find the leader of a key by themselves. */
-export function clusterJson(context: HttpContext): object {
+export function clusterJson(context: MonitoringContext): object {
   const { cluster: { members, partitions, version }, options, runtime } = context;
   const hash = runtime()?.state.hash || (options.hash ?? "xxh64");
   return {
@@ -87,12 +87,12 @@ export function perMember(
 }
 
 /** The role of this member, spelt as in Go: `Leader`, `Follower`. */
-export function roleOf({ runtime }: HttpContext): string {
+export function roleOf({ runtime }: MonitoringContext): string {
   const role = confirmedController(runtime())?.state ?? "unknown";
   return role[0]!.toUpperCase() + role.slice(1);
 }
 
-function summary(context: HttpContext) {
+function summary(context: MonitoringContext) {
   const { cluster, runtime, counts } = context;
   return {
     epoch: cluster.version,
@@ -106,7 +106,7 @@ function summary(context: HttpContext) {
 }
 
 /** `cluster.health`, with the reporting member's identity. */
-export function healthJson(context: HttpContext): object {
+export function healthJson(context: MonitoringContext): object {
   const { health, self: { name } } = context.cluster;
   const facts = summary(context);
   return {
@@ -120,7 +120,7 @@ export function healthJson(context: HttpContext): object {
 }
 
 /** The few metrics that the Go ClusterKit has. */
-export function metricsJson(context: HttpContext): object {
+export function metricsJson(context: MonitoringContext): object {
   const responses = [...context.counts.requests.values()].flatMap((byStatus) => [...byStatus]);
   const from = (min: number) =>
     responses.reduce((sum, [status, count]) => status >= min ? sum + count : sum, 0);

@@ -4,7 +4,7 @@ import type { ResolvedOptions } from "../resolved_options.ts";
 import type { ClusterCounts } from "./counts.ts";
 
 /** A member, as its routes and metrics read it. */
-export interface HttpContext {
+export interface MonitoringContext {
   readonly cluster: ClusterAdmin;
   readonly options: ResolvedOptions;
   /** `undefined` before the start. */

@@ -1,9 +1,9 @@
 import type { MemberContext } from "../../coordination/member_context.ts";
 import { Queue } from "../../../kit/pure/queue.ts";
-import type { ServiceKey } from "../../coordination/components.ts";
+import type { ComponentKey } from "../../coordination/components.ts";
 import { pauseAtMost } from "../../../kit/scheduling/clock_waits.ts";
 
-const LOADS: ServiceKey<Loads> = { name: "loads" };
+const LOADS: ComponentKey<Loads> = { name: "loads" };
 
 /** Entries that a member reads or indexes in one turn of the event loop, over all its partitions. */
 const ENTRIES_PER_TURN = 4_096;
@@ -17,8 +17,8 @@ interface Load {
 }
 
 /** The member's one instance, which tasks and alarms share. */
-export function loadsOf(context: Pick<MemberContext, "services" | "defer">): Loads {
-  return context.services.get(LOADS, () => new Loads(context.defer));
+export function loadsOf(context: Pick<MemberContext, "components" | "defer">): Loads {
+  return context.components.get(LOADS, () => new Loads(context.defer));
 }
 
 /** Options of {@link startLoad}. */

@@ -5,7 +5,7 @@
  * @module
  */
 import { setMaxListeners } from "node:events";
-import type { ServiceKey } from "../../coordination/components.ts";
+import type { ComponentKey } from "../../coordination/components.ts";
 import { detached } from "../../../kit/context.ts";
 import { runStep } from "../../../kit/faults.ts";
 import { pauseAtMost } from "../../../kit/scheduling/clock_waits.ts";
@@ -65,14 +65,14 @@ export interface HostingService {
 export function serveProcedure<Service extends HostingService>(
   context: StoreContext,
   kind: ProcedureKind,
-  key: ServiceKey<Service>,
+  key: ComponentKey<Service>,
   create: (context: StoreContext) => Service,
 ): void {
-  const { data, services } = context;
+  const { data, components } = context;
   data.procedureLoaders.set(namespaceOf(kind.group), (partition, isCalled) => {
-    if (!isCalled && !services.find(key) && !hasEntries(data.leaderOf(partition), kind)) return;
+    if (!isCalled && !components.find(key) && !hasEntries(data.leaderOf(partition), kind)) return;
     runStep(
-      () => services.get(key, () => create(context)).host.update(partition, isCalled),
+      () => components.get(key, () => create(context)).host.update(partition, isCalled),
       (error) => context.tolerate(kind.loadSubject, error),
     );
   });

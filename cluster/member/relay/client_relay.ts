@@ -32,8 +32,8 @@ const IDLE_TIMEOUT_MS = 60_000;
 /** It is well within the five minutes for which leaders remember a write. */
 const MAX_SILENCE_MS = 2 * IDLE_TIMEOUT_MS;
 
-/** Options of {@link ClientService}. */
-export interface ClientServiceOptions extends Pick<StoreHost, "partition"> {
+/** Options of {@link ClientRelay}. */
+export interface ClientRelayOptions extends Pick<StoreHost, "partition"> {
   readonly clusterName: string;
   readonly hasSecret: boolean;
   readonly isClosing: () => boolean;
@@ -43,12 +43,12 @@ const MAX_REPORT_LENGTH = 500;
 const DONE: ClientResponse = { type: "result", value: "" };
 
 /** Serves the stores, objects, queues, channels and locks of a member to clients that have proven the secret. */
-export class ClientService {
+export class ClientRelay {
   /** Set by the objects module, if this member uses it. */
   callObject: ((request: ObjectRequest, partition: number) => Promise<ClientResponse>) | undefined;
   readonly followers: Followers;
   readonly #context: StoreContext & Engine;
-  readonly #options: ClientServiceOptions;
+  readonly #options: ClientRelayOptions;
   readonly #host: StoreHost;
   readonly #rpc: MemberRpc;
   readonly #olderStores: OlderStoreCalls;
@@ -57,7 +57,7 @@ export class ClientService {
   #channels: ChannelRelay | undefined;
   #relay: WorkerRelay | undefined;
 
-  constructor(context: StoreContext & Engine, options: ClientServiceOptions) {
+  constructor(context: StoreContext & Engine, options: ClientRelayOptions) {
     const { clock, defer, logger, protocols } = this.#context = context;
     this.#options = options;
     this.#host = {

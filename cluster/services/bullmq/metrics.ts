@@ -8,13 +8,13 @@ import { BULLMQ_STATES } from "../../../kit/pure/bullmq_status.ts";
 import { NamedCounters } from "../../../kit/pure/named_counters.ts";
 import type { Sample } from "../../../metrics/_pulled.ts";
 import { BULLMQ_NAMESPACE } from "../../store/core/keys.ts";
-import type { HttpContext } from "../../member/monitoring/monitoring_context.ts";
+import type { MonitoringContext } from "../../member/monitoring/monitoring_context.ts";
 import { ledBullmqQueues } from "../queues/inventory.ts";
 import type { Labelled, MetricTables } from "../../member/monitoring/metrics/metric_tables.ts";
 
 type Queues = readonly BullmqQueueStatus[];
 
-export function bullmqMetrics({ runtime }: HttpContext): MetricTables {
+export function bullmqMetrics({ runtime }: MonitoringContext): MetricTables {
   /** Remembers the labels in use, so that they are bounded over time, and a former leader reports 0. */
   const labels = new NamedCounters(() => ({}));
   const led = (): Labelled<Queues> => {

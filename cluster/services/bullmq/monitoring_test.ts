@@ -104,7 +104,7 @@ describe("the monitoring of BullMQ's queues", needs("env", "read", "sys"), () =>
     const { world, members: [a] } = await clusterOf("a");
     const { bullmqQueues, ...old } = await inventoryAt(world, a);
     assert(!(await scrape([a])).includes("clusterkit_bullmq_jobs{"));
-    assertEquals([bullmqQueues, runtimeOf(a).services.find(BULLMQ_SERVICE)], [[], undefined]);
+    assertEquals([bullmqQueues, runtimeOf(a).components.find(BULLMQ_SERVICE)], [[], undefined]);
     old.memory = old.memory.map(({ bullmqBytes: _, ...rest }) => rest);
     assert(isInventory(old));
     assertEquals(mergeInventories([old, old], 100).bullmqQueues, []);

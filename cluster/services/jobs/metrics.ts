@@ -8,12 +8,12 @@ import type { JobProgress } from "./core/runs.ts";
 import { jobMetricsOf } from "./engine/job_metrics.ts";
 import { NamedCounters } from "../../../kit/pure/named_counters.ts";
 import type { Sample } from "../../../metrics/_pulled.ts";
-import type { HttpContext } from "../../member/monitoring/monitoring_context.ts";
+import type { MonitoringContext } from "../../member/monitoring/monitoring_context.ts";
 import type { MetricTables } from "../../member/monitoring/metrics/metric_tables.ts";
 
 const OUTCOMES = ["done", "failed", "lost", "missed", "skipped"] as const;
 
-export function jobMetrics({ runtime }: HttpContext): MetricTables {
+export function jobMetrics({ runtime }: MonitoringContext): MetricTables {
   const metrics = () => runtime() && jobMetricsOf(runtime()!);
   /** Remembers the labels in use, so that they are bounded over time too. */
   const labels = new NamedCounters(() => ({}));

@@ -5,6 +5,7 @@
  * @module
  */
 import { hasFeature } from "../../coordination/core/features.ts";
+import { MIN_CLIENT_SESSION } from "../../coordination/core/sessions/client_sessions.ts";
 import { CALL_TIMEOUT_MS } from "../../coordination/core/timing.ts";
 import { upgradePending } from "../../coordination/protocol.ts";
 import { assertName } from "./core/names.ts";
@@ -13,7 +14,6 @@ import { JOB_CALLS } from "./engine/endpoint.ts";
 import { leaderTimeoutError, type LeaseRequest, type LeaseResponse } from "./engine/messages.ts";
 import { assertRange } from "../../../kit/pure/arguments.ts";
 import type { RequestOrder } from "../../../kit/pure/request_order.ts";
-import { MIN_CLIENT_SESSION } from "../queues/core/claim_expiry.ts";
 import type { StoreHost } from "../../store/caller/member.ts";
 
 const ACTION = "take a lock from a client";

@@ -8,10 +8,10 @@ import { compareNames } from "../../../kit/pure/names.ts";
 import type { StoreContext } from "../../store/caller/member.ts";
 import { kindPrefixesOf } from "../../store/core/keys.ts";
 import type { Returned } from "../../coordination/engine.ts";
-import type { ServiceKey } from "../../coordination/components.ts";
+import type { ComponentKey } from "../../coordination/components.ts";
 
 /** The member's {@link LiveObjects}. */
-export const OBJECTS_SERVICE: ServiceKey<LiveObjects> = { name: "live objects" };
+export const OBJECTS_SERVICE: ComponentKey<LiveObjects> = { name: "live objects" };
 
 /** What `cluster/services/objects/` tells of its activations. */
 export interface LiveObjects {

@@ -12,7 +12,7 @@ import { failuresOf } from "../../member/monitoring/inventory/traffic.ts";
 import type { Engine } from "../../coordination/engine.ts";
 import type { MemberContext } from "../../coordination/member_context.ts";
 
-type Services = Pick<MemberContext, "services" | "state" | "wallMs"> & Pick<Engine, "data">;
+type Components = Pick<MemberContext, "components" | "state" | "wallMs"> & Pick<Engine, "data">;
 
 /** The dashboard asks every second, so stack traces are bounded in number and length. */
 const MAX_TRACES = 20;
@@ -20,8 +20,8 @@ const MAX_TRACE_LENGTH = 3_000;
 const NO_TASKS = { waiting: 0, delayed: 0, active: 0, failed: 0, bytes: 0 };
 
 /** The counters of the queues that this member has added to or worked on. */
-export function usedQueues(context: Services): ReadonlyMap<string, QueueCounters> {
-  return context.services.find(COUNTERS_SERVICE)?.all ?? new Map();
+export function usedQueues(context: Components): ReadonlyMap<string, QueueCounters> {
+  return context.components.find(COUNTERS_SERVICE)?.all ?? new Map();
 }
 
 /**
@@ -30,10 +30,10 @@ export function usedQueues(context: Services): ReadonlyMap<string, QueueCounters
  * @param others Further queues to list, such as those that have only results left.
  */
 export function localQueues(
-  context: Services,
+  context: Components,
   others: Iterable<string> = [],
 ): readonly QueueStatus[] {
-  const queues = context.services.find(QUEUE_SERVICE)?.queues;
+  const queues = context.components.find(QUEUE_SERVICE)?.queues;
   const led = new Map(queues?.map((queue) => [queue.name, queue]));
   const used = usedQueues(context);
   const paused = new Set(context.state.queues?.flatMap(({ name, paused }) => paused ? name : []));
@@ -56,16 +56,16 @@ export function localQueues(
 }
 
 /** BullMQ's queues in the partitions that this member leads. */
-export function ledBullmqQueues(context: Services): readonly BullmqQueueStatus[] {
-  return context.services.find(BULLMQ_SERVICE)?.queues ?? [];
+export function ledBullmqQueues(context: Components): readonly BullmqQueueStatus[] {
+  return context.components.find(BULLMQ_SERVICE)?.queues ?? [];
 }
 
 /** Adds `lastFailure` to the first queues, by name, that have failed tasks. */
 export function withLastFailures(
-  context: Services,
+  context: Components,
   queues: readonly QueueStatus[],
 ): readonly QueueStatus[] {
-  const leader = context.services.find(QUEUE_SERVICE);
+  const leader = context.components.find(QUEUE_SERVICE);
   let left = MAX_TRACES;
   return queues.toSorted((a, b) => compareNames(a.name, b.name)).map((queue) => {
     const failure = queue.failed > 0 && left-- > 0 && leader?.lastFailureOf(queue.name);

@@ -9,12 +9,12 @@ import type { QueueCounters } from "./caller/counters.ts";
 import { NamedCounters } from "../../../kit/pure/named_counters.ts";
 import type { Sample } from "../../../metrics/_pulled.ts";
 import { localQueues, usedQueues } from "./inventory.ts";
-import type { HttpContext } from "../../member/monitoring/monitoring_context.ts";
+import type { MonitoringContext } from "../../member/monitoring/monitoring_context.ts";
 import type { Labelled, MetricTables } from "../../member/monitoring/metrics/metric_tables.ts";
 
 const STATES = ["waiting", "delayed", "active", "failed"] as const;
 
-export function queueMetrics({ runtime }: HttpContext): MetricTables {
+export function queueMetrics({ runtime }: MonitoringContext): MetricTables {
   /** Remembers the labels in use, so that they are bounded over time, and an empty queue reports 0. */
   const labels = new NamedCounters(() => ({}));
   const led = (): Labelled<readonly QueueStatus[]> => {

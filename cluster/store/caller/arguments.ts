@@ -5,10 +5,10 @@
  */
 import { misuse } from "../../../kit/pure/options.ts";
 import type { Engine } from "../../coordination/engine.ts";
-import type { ServiceKey } from "../../coordination/components.ts";
+import type { ComponentKey } from "../../coordination/components.ts";
 import type { StoreOptions } from "../types.ts";
 
-const STORE_WARNINGS: ServiceKey<Set<string>> = { name: "store warnings" };
+const STORE_WARNINGS: ComponentKey<Set<string>> = { name: "store warnings" };
 
 const MAX_WARNINGS = 256;
 /** A hundred years. Expiry times must be valid dates. */
@@ -64,8 +64,8 @@ export const HIT_LIMIT: unique symbol = Symbol.for("@ck/cluster hitLimit");
 export const FOR_ADAPTER: unique symbol = Symbol.for("@ck/cluster forAdapter");
 
 /** Logs a message once for each member. */
-export function warnOnce(context: Pick<Engine, "services" | "logger">, message: string): void {
-  const logged = context.services.get(STORE_WARNINGS, () => new Set<string>());
+export function warnOnce(context: Pick<Engine, "components" | "logger">, message: string): void {
+  const logged = context.components.get(STORE_WARNINGS, () => new Set<string>());
   if (logged.has(message) || logged.size >= MAX_WARNINGS) return;
   logged.add(message);
   context.logger.warn(message);
@@ -73,7 +73,7 @@ export function warnOnce(context: Pick<Engine, "services" | "logger">, message: 
 
 /** Unknown options are accepted, as earlier releases did. */
 export function warnOfUnknown(
-  context: Pick<Engine, "services" | "logger">,
+  context: Pick<Engine, "components" | "logger">,
   options: unknown,
   known: readonly string[],
 ): void {

@@ -1,19 +1,19 @@
 import type { MemberContext } from "../../coordination/member_context.ts";
 import type { DataPlane } from "../server/data_plane.ts";
-import type { StoreClient } from "./store_caller.ts";
+import type { StoreCaller } from "./store_caller.ts";
 import type { Caller, Engine } from "../../coordination/engine.ts";
 
 /** A running member, with both sides of its data plane. */
 export interface StoreContext extends MemberContext {
   readonly data: DataPlane;
-  readonly requests: StoreClient;
+  readonly requests: StoreCaller;
 }
 
 /** The part of {@link StoreContext} that sends operations. A client has it too, without replicas. */
 export interface RequestContext
-  extends Pick<Caller, "clock" | "defer" | "local" | "pacer" | "services" | "state"> {
+  extends Pick<Caller, "clock" | "defer" | "local" | "pacer" | "components" | "state"> {
   readonly data: Pick<DataPlane, "level" | "stats"> & Partial<Pick<DataPlane, "localReads">>;
-  readonly requests: StoreClient;
+  readonly requests: StoreCaller;
 }
 
 /** What a handle needs of its client, or of its member, which may not have started yet. */

@@ -9,9 +9,9 @@ import { operation, type Page } from "../core/operation.ts";
 import { type StorePolicyOptions, warnOnce } from "./arguments.ts";
 import type { StoreContext } from "./member.ts";
 import { pages } from "./scans.ts";
-import type { ServiceKey } from "../../coordination/components.ts";
+import type { ComponentKey } from "../../coordination/components.ts";
 
-const STORE_POLICIES: ServiceKey<Map<string, { text: string; done: Promise<void> }>> = {
+const STORE_POLICIES: ComponentKey<Map<string, { text: string; done: Promise<void> }>> = {
   name: "store policies",
 };
 
@@ -53,7 +53,7 @@ export function declarePolicy(
     ...(setsPersist && { persist }),
     ...(isLimited && { maxBytes: Math.floor(maxBytes) }),
   };
-  const declared = context.services.get(STORE_POLICIES, () => new Map());
+  const declared = context.components.get(STORE_POLICIES, () => new Map());
   const text = JSON.stringify(policy);
   const previous = declared.get(name);
   if (previous?.text === text) return previous.done;
@@ -83,7 +83,7 @@ export function declarePolicy(
 
 /** Makes the next declaration count even if it repeats the last, which another member may have replaced since. */
 export function forgetPolicy(context: StoreContext, name: string): void {
-  const previous = context.services.get(STORE_POLICIES, () => new Map()).get(name);
+  const previous = context.components.get(STORE_POLICIES, () => new Map()).get(name);
   if (previous !== undefined) previous.text = "";
 }
 

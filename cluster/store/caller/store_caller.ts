@@ -45,8 +45,8 @@ const MIN_QUEUE_BYTES = 64 * 1024 * 1024;
 
 type Context = Pick<Caller, "calls" | "clock" | "defer" | "fail" | "local" | "pacer" | "wallMs">;
 
-/** Options of {@link StoreClient}. */
-export interface StoreClientOptions {
+/** Options of {@link StoreCaller}. */
+export interface StoreCallerOptions {
   /** Identifies this process in the cluster. */
   readonly id: string;
   /** Explains why a partition's calls have timed out. */
@@ -60,7 +60,7 @@ export interface StoreClientOptions {
 }
 
 /** Sends operations to their partitions' leaders, and retries them. One timer serves all calls. */
-export class StoreClient {
+export class StoreCaller {
   readonly ownWrites: OwnWrites;
   readonly pacer: ReadPacer;
   readonly order: CallOrder = new CallOrder({
@@ -72,7 +72,7 @@ export class StoreClient {
   readonly #context: Context;
   readonly #data: Pick<DataPlane, "route" | "replica" | "level">;
   readonly #id: string;
-  readonly #options: StoreClientOptions;
+  readonly #options: StoreCallerOptions;
   readonly #calls = new CallList((call, reason) => this.#fail(call, reason));
   // Reads do not wait behind writes that cannot commit, and neither waits behind parked claims.
   readonly #reads = new SendWindow((call) => this.#attempt(call));
@@ -102,7 +102,7 @@ export class StoreClient {
   constructor(
     context: Context,
     data: Pick<DataPlane, "route" | "replica" | "level">,
-    options: StoreClientOptions,
+    options: StoreCallerOptions,
   ) {
     this.#context = context;
     this.#data = data;
@@ -457,9 +457,9 @@ class Attempt implements Callback<Result> {
   readonly call: Call;
   readonly operation: Operation;
   readonly number: number;
-  readonly #client: StoreClient;
+  readonly #client: StoreCaller;
 
-  constructor(client: StoreClient, call: Call) {
+  constructor(client: StoreCaller, call: Call) {
     this.#client = client;
     this.call = call;
     this.operation = call.operation;

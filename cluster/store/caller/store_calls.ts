@@ -21,9 +21,9 @@ import type { Caller, Returned } from "../../coordination/engine.ts";
 import { StoreEndpoint, STORES, type Stores } from "./endpoint.ts";
 import type { ReadResult, WriteResult, WriteSettings, WriteType } from "./operations.ts";
 import type { Listing } from "./prefix_calls.ts";
-import type { ServiceKey } from "../../coordination/components.ts";
+import type { ComponentKey } from "../../coordination/components.ts";
 
-const STORE_FLIGHTS: ServiceKey<SingleFlight> = { name: "store flights" };
+const STORE_FLIGHTS: ComponentKey<SingleFlight> = { name: "store flights" };
 
 export const NO_OPTIONS: Readonly<Record<never, never>> = Object.freeze({});
 export const READ_OPTIONS: readonly string[] = ["from", "signal"];
@@ -218,7 +218,7 @@ export class StoreCalls {
     const ttlMs = this.#ttlOf(context, options.ttlMs);
     const { text } = await this.read(key, options);
     if (text !== null) return decode<V>(text)!;
-    const loading = context.services.get(
+    const loading = context.components.get(
       STORE_FLIGHTS,
       () => new SingleFlight(context, this.#host.waiting),
     ).load({

@@ -27,7 +27,7 @@ import { ReadCache } from "../read_cache.ts";
 import { COUNTER, type SharedMemory, TIME } from "../shared_memory.ts";
 import { patched } from "../state_patch.ts";
 import { MirroredLeaderships } from "./leaderships.ts";
-import { Services } from "../../coordination/components.ts";
+import { Components } from "../../coordination/components.ts";
 import { type Timing, timingOf } from "../../coordination/core/timing.ts";
 
 /** Pending calls may always take this much heap. */
@@ -72,7 +72,7 @@ export class EngineMirror implements MemberEngine {
   readonly calls: Calls;
   readonly shutdown: ShutdownWork = new ShutdownWork();
   readonly drains: Engine["drains"] = new Set();
-  readonly services: Services = new Services();
+  readonly components: Components = new Components();
   readonly pacer: Engine["pacer"];
   readonly cache: ReadCache;
   readonly fail: Faults["fail"];

@@ -12,7 +12,7 @@ import type { TlsCredentials } from "../../../transport/http2/options.ts";
 import type { ClusterAdmin } from "../../member/cluster_access.ts";
 import type { ForwardOutcome } from "../../member/monitoring/counts.ts";
 import { engineInternalsOf, internalsOf } from "../../member/internals.ts";
-import { Lifecycle } from "../../local_lifecycle.ts";
+import { LocalLifecycle } from "../../local_lifecycle.ts";
 import type { MemberRuntime } from "../../member/member_runtime.ts";
 import { EVENT_TYPES } from "../../member/monitoring/event_map.ts";
 import type { MemberOptions, ResolvedOptions } from "../../member/resolved_options.ts";
@@ -66,7 +66,7 @@ export class EngineHost implements Control {
   readonly #application: Application;
   readonly #metrics = new SharedMetrics();
   readonly #feed: StatusFeed;
-  #lifecycle!: Lifecycle;
+  #lifecycle!: LocalLifecycle;
   #monitor: ApplicationMonitor | undefined;
   #credentials: TlsCredentials | undefined;
   #isFlushDue = false;
@@ -210,8 +210,8 @@ export class EngineHost implements Control {
     cluster: ClusterAdmin & EventTarget,
     options: ResolvedOptions,
     monitor: ApplicationMonitor,
-  ): Lifecycle {
-    const lifecycle = this.#lifecycle = new Lifecycle(this.cluster = cluster, options);
+  ): LocalLifecycle {
+    const lifecycle = this.#lifecycle = new LocalLifecycle(this.cluster = cluster, options);
     lifecycle.application = monitor;
     lifecycle.options = options; // with untimed hooks, as the application side times them
     for (const type of EVENT_TYPES) {

@@ -1,5 +1,5 @@
 import { NO_STATE, type State } from "../../coordination/core/state.ts";
-import type { Lifecycle } from "../../local_lifecycle.ts";
+import type { LocalLifecycle } from "../../local_lifecycle.ts";
 import type { EngineMessage, EngineStatus } from "../protocol.ts";
 import { COUNTER, type SharedMemory } from "../shared_memory.ts";
 import { patchOf } from "../state_patch.ts";
@@ -9,7 +9,7 @@ export class StatusFeed {
   /** Health is too costly to compute for every message. */
   isStale: boolean = true;
   readonly #shared: SharedMemory;
-  #lifecycle: Lifecycle | undefined;
+  #lifecycle: LocalLifecycle | undefined;
   #name = "";
   #state: State = NO_STATE;
   #status = "";
@@ -18,7 +18,7 @@ export class StatusFeed {
     this.#shared = shared;
   }
 
-  attach(lifecycle: Lifecycle, name: string): void {
+  attach(lifecycle: LocalLifecycle, name: string): void {
     this.#lifecycle = lifecycle;
     this.#name = name;
   }

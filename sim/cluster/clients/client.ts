@@ -1,6 +1,6 @@
 import type { ClusterClient } from "../../../cluster/client/client.ts";
-import type { ClientEngine } from "../../../cluster/client/data/caller.ts";
-import { clientInternalsOf, isOutage } from "../../../cluster/client/internals.ts";
+import type { ClientCaller } from "../../../cluster/client/data/caller.ts";
+import { clientInternalsOf, mayReconnect } from "../../../cluster/client/internals.ts";
 import type { Topology } from "../../../cluster/client/topology.ts";
 import { hasFeature } from "../../../cluster/coordination/core/features.ts";
 import { SimProcess } from "../../../cluster/coordination/memory/process.ts";
@@ -25,7 +25,7 @@ export class SimClient {
   readonly connected: Promise<ClusterClient>;
   pausedUntilMs: number = 0;
   readonly #world: ClusterWorld;
-  #engine: ClientEngine | undefined;
+  #caller: ClientCaller | undefined;
 
   constructor(world: ClusterWorld, number: number, timeoutMs: number) {
     this.#world = world;
@@ -39,7 +39,7 @@ export class SimClient {
 
   /** Whether its cluster's protocol level gives it a member's guarantees. */
   get hasCallOrder(): boolean {
-    return hasFeature(this.#engine!.data, "clientOperations");
+    return hasFeature(this.#caller!.data, "clientOperations");
   }
 
   /** The members to which it has a connection. */
@@ -101,11 +101,11 @@ export class SimClient {
     for (;; await sleep(this, VIEW_INTERVAL_MS)) {
       const topology = this.#topology();
       const client = topology && await virtualClient(host, topology, options).catch((error) => {
-        if (!isOutage(error)) world.fail(`${name} could not start: ${error.stack}`);
+        if (!mayReconnect(error)) world.fail(`${name} could not start: ${error.stack}`);
       });
       if (!client) continue;
       world.log(`started ${name}${discover ? "" : " behind a load balancer"}`);
-      this.#engine = clientInternalsOf(client, "inspect")!.running("inspect") as ClientEngine;
+      this.#caller = clientInternalsOf(client, "inspect")!.running("inspect") as ClientCaller;
       this.#followViews();
       return client;
     }
@@ -113,7 +113,7 @@ export class SimClient {
 
   #followViews(): void {
     const topology = this.#topology();
-    if (topology !== undefined) this.#engine!.session.context.cache.offer(topology);
+    if (topology !== undefined) this.#caller!.session.context.cache.offer(topology);
     this.sim.clock.setTimer(VIEW_INTERVAL_MS, () => this.#followViews());
   }
 

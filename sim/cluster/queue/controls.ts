@@ -47,7 +47,7 @@ export class ControlsWorkload implements Workload {
   /** Members that have never called `queue` are left so. */
   async run(process: Process, random: Prng): Promise<void> {
     const names = Object.keys(TRIALS);
-    if (runtimeOf(process)!.services.find(QUEUE_SERVICE) === undefined) return;
+    if (runtimeOf(process)!.components.find(QUEUE_SERVICE) === undefined) return;
     while (!process.closing && !this.#faultsEnded) {
       const name = names[Math.floor(random() * names.length)]!;
       this.#world.call(process, `the trial of ${name}`, () => this.#try(name, process, random));

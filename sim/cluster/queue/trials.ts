@@ -4,10 +4,10 @@
  * @module
  */
 import { hasFeature } from "../../../cluster/coordination/core/features.ts";
+import { MIN_CLIENT_SESSION } from "../../../cluster/coordination/core/sessions/client_sessions.ts";
 import { ClusterError } from "../../../cluster/coordination/errors.ts";
 import { addBatchesOf } from "../../../cluster/services/queues/caller/add_batches.ts";
 import { taskSettingsOf } from "../../../cluster/services/queues/caller/arguments.ts";
-import { MIN_CLIENT_SESSION } from "../../../cluster/services/queues/core/claim_expiry.ts";
 import type { TaskOutcome } from "../../../cluster/services/queues/core/commands.ts";
 import { taskName } from "../../../cluster/services/queues/core/records.ts";
 import { sendCommand, sendQuery } from "../../../cluster/services/queues/caller/send.ts";

@@ -1,7 +1,7 @@
 import type { ClusterBug } from "../../planted/cluster.ts";
 import { LastingFaults } from "../lasting_faults.ts";
 import type { Scenario } from "../scenario.ts";
-import { StoreClients } from "../store/clients.ts";
+import { StoreCallers } from "../store/clients.ts";
 
 const QUARANTINES = "cluster/coordination/core/health/quarantines.ts";
 
@@ -64,6 +64,6 @@ const bugs: readonly ClusterBug[] = [
 
 /** Clients of a store, first under random faults, then under a partial failure that lasts. */
 export const scenario: Scenario = {
-  workloads: (world) => [new LastingFaults(world), new StoreClients(world)],
+  workloads: (world) => [new LastingFaults(world), new StoreCallers(world)],
   bugs,
 };

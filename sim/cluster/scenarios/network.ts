@@ -1,7 +1,7 @@
 import { bug, type ClusterBug } from "../../planted/cluster.ts";
 import { NetworkFaults } from "../network/faults.ts";
 import type { Scenario } from "../scenario.ts";
-import { StoreClients } from "../store/clients.ts";
+import { StoreCallers } from "../store/clients.ts";
 import { assertedLivenessBugs } from "../../planted/assertions.ts";
 
 const bugs: readonly ClusterBug[] = [
@@ -81,6 +81,6 @@ const bugs: readonly ClusterBug[] = [
 
 /** Clients of a store under random faults, and then a fault that leaves connections dead. */
 export const scenario: Scenario = {
-  workloads: (world) => [new NetworkFaults(world), new StoreClients(world)],
+  workloads: (world) => [new NetworkFaults(world), new StoreCallers(world)],
   bugs: [...bugs, ...assertedLivenessBugs],
 };

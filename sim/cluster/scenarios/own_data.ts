@@ -1,7 +1,7 @@
 import { bug, type ClusterBug, tripping } from "../../planted/cluster.ts";
 import { OwnData } from "../own_data/workload.ts";
 import type { Scenario } from "../scenario.ts";
-import { StoreClients } from "../store/clients.ts";
+import { StoreCallers } from "../store/clients.ts";
 import { Threads } from "../threads/threads.ts";
 
 const ADDING = "cluster/coordination/core/reducer/adding.ts";
@@ -40,7 +40,7 @@ export const scenario: Scenario = {
     return [
       ...threads === undefined ? [] : [threads],
       new OwnData(world, threads),
-      ...world.chance(0.15) ? [new StoreClients(world)] : [],
+      ...world.chance(0.15) ? [new StoreCallers(world)] : [],
     ];
   },
   bugs,

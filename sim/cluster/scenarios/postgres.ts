@@ -8,7 +8,7 @@ import { TIMES } from "../process.ts";
 import { QueueWorkload } from "../queue/workload.ts";
 import type { Scenario } from "../scenario.ts";
 import { bursts } from "../store/bursts.ts";
-import { StoreClients } from "../store/clients.ts";
+import { StoreCallers } from "../store/clients.ts";
 import { CommittedChanges } from "../store/committed_changes.ts";
 import { assertedDatabaseBugs } from "../../planted/assertions.ts";
 
@@ -26,7 +26,7 @@ export const scenario: Scenario = {
       ...Other === undefined ? [] : [new Other(world)],
       new DatabaseTrials(faults),
       bursts(world),
-      new StoreClients(world),
+      new StoreCallers(world),
       new CommittedChanges(world),
     ];
   },

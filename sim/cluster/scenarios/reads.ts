@@ -4,7 +4,7 @@ import { bug } from "../../planted/cluster.ts";
 import { EtcdModel } from "../etcd_model.ts";
 import { TIMES } from "../process.ts";
 import type { Scenario } from "../scenario.ts";
-import { StoreClients } from "../store/clients.ts";
+import { StoreCallers } from "../store/clients.ts";
 import { LocalReadChecks } from "../store/local_reads.ts";
 import { mixedVersions } from "../store/mixed_versions.ts";
 
@@ -16,7 +16,7 @@ export const scenario: Scenario = {
   workloads(world) {
     const etcd = world.chance(0.4) ? new EtcdModel(world.time, world.random) : undefined;
     const versions = etcd === undefined ? [mixedVersions(world)] : [];
-    return [...versions, new StoreClients(world), new LocalReadChecks(world, etcd)];
+    return [...versions, new StoreCallers(world), new LocalReadChecks(world, etcd)];
   },
   strategy(options, { addr, sim }, { workloads, disks }) {
     const { etcd } = workloads.find((one) => one instanceof LocalReadChecks)!;

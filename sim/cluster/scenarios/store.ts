@@ -5,7 +5,7 @@ import { ClientStoreCalls } from "../clients/store_calls.ts";
 import type { Scenario } from "../scenario.ts";
 import { storeBugs } from "../store/bugs.ts";
 import { bursts } from "../store/bursts.ts";
-import { StoreClients } from "../store/clients.ts";
+import { StoreCallers } from "../store/clients.ts";
 import { CommittedChanges } from "../store/committed_changes.ts";
 import { DiskFaults } from "../store/disk_faults.ts";
 import { majorityLoss } from "../store/majority_loss.ts";
@@ -18,7 +18,7 @@ export const scenario: Scenario = {
   workloads(world) {
     const withHooks = world.chance(0.15);
     const faults = new DiskFaults(world, withHooks);
-    const calls = new StoreClients(world, (process) => faults.onResponse(process));
+    const calls = new StoreCallers(world, (process) => faults.onResponse(process));
     const workloads = [
       mixedVersions(world),
       ...withHooks ? [new Application(world)] : [],

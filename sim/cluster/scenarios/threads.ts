@@ -1,6 +1,6 @@
 import { bug, type ClusterBug } from "../../planted/cluster.ts";
 import type { Scenario } from "../scenario.ts";
-import { StoreClients } from "../store/clients.ts";
+import { StoreCallers } from "../store/clients.ts";
 import { Threads } from "../threads/threads.ts";
 import { Trials } from "../threads/trials.ts";
 
@@ -81,7 +81,7 @@ const bugs: readonly ClusterBug[] = [
 export const scenario: Scenario = {
   workloads(world) {
     const threads = new Threads(world);
-    return [threads, new StoreClients(world), new Trials(world, threads)];
+    return [threads, new StoreCallers(world), new Trials(world, threads)];
   },
   bugs,
 };

@@ -24,7 +24,7 @@ const STORE = "texts";
 const storeOn = ({ cluster }: Caller) => cluster.store<string>(STORE);
 
 /** A store client on each process. Together they use every call and option, and check its guarantee. */
-export class StoreClients implements Workload {
+export class StoreCallers implements Workload {
   readonly #world: ClusterWorld;
   readonly #history: OperationHistory;
   readonly #losses: Losses;

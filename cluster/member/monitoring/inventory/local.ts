@@ -67,7 +67,7 @@ export class LocalInventory {
       (query) => ownedObjects(context, this.#name, this.#objects, query),
     );
     context.rpc.respond(FORGET_ALARMS, async (kind) => {
-      await context.services.find(OBJECTS_SERVICE)?.forgetAlarms(kind);
+      await context.components.find(OBJECTS_SERVICE)?.forgetAlarms(kind);
       return true as const;
     });
   }
@@ -80,7 +80,7 @@ export class LocalInventory {
     // A report does not wait for a blocked application.
     return this.#context.application?.blockedMs
       ? undefined
-      : this.#context.services.find(OBJECTS_SERVICE);
+      : this.#context.components.find(OBJECTS_SERVICE);
   }
 
   async #report({ details, prefix, limit }: InventoryQuery): Promise<Inventory> {
@@ -88,7 +88,7 @@ export class LocalInventory {
     const led = ledEntries(this.#context);
     const queueBytes = memoryByQueue(led, ({ queueBytes }) => queueBytes);
     const bullmqBytes = memoryByQueue(led, (entries) => entries.managedBytesOf(BULLMQ_NAMESPACE));
-    const service = this.#context.services.find(JOB_SERVICE);
+    const service = this.#context.components.find(JOB_SERVICE);
     const work = service?.inventory ?? NO_JOBS;
     const selected = <T extends { readonly name: string }>(rows: readonly T[]) =>
       rows.filter(({ name }) => name.startsWith(prefix));

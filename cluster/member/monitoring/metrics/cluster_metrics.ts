@@ -16,7 +16,7 @@ import {
 } from "../../../../metrics/_pulled.ts";
 import type { Member, Partition } from "../../../coordination/view.ts";
 import { countedView, perMember, wantedReplicas } from "../documents.ts";
-import type { HttpContext } from "../monitoring_context.ts";
+import type { MonitoringContext } from "../monitoring_context.ts";
 import { jobMetrics } from "../../../services/jobs/metrics.ts";
 import type { Labelled, Table } from "./metric_tables.ts";
 import { bullmqMetrics } from "../../../services/bullmq/metrics.ts";
@@ -26,7 +26,7 @@ import { persistenceMetrics } from "./persistence_metrics.ts";
 import { OVERLOAD_PROBLEM } from "../overload.ts";
 
 /** Makes the metrics, in a registry of their own. */
-export function clusterMetrics(context: HttpContext): OwnRegistry {
+export function clusterMetrics(context: MonitoringContext): OwnRegistry {
   const registry = new OwnRegistry();
   const to = { registry, failures: new FailedReads(registry, undefined) };
   const areas = [
@@ -56,7 +56,7 @@ function by<V>(label: string, values: Iterable<readonly [string, V]> = []): Labe
   return [...values].map(([name, value]) => [{ [label]: name }, value]);
 }
 
-function gauges(context: HttpContext): Table<PulledOptions["read"]> {
+function gauges(context: MonitoringContext): Table<PulledOptions["read"]> {
   const { cluster, runtime, counts } = context;
   const members = (counted: (one: Member) => boolean) =>
     countedView(context).members.filter(counted).length;
@@ -117,7 +117,7 @@ function gauges(context: HttpContext): Table<PulledOptions["read"]> {
   };
 }
 
-function counters({ cluster, runtime, counts }: HttpContext): Table<PulledOptions["read"]> {
+function counters({ cluster, runtime, counts }: MonitoringContext): Table<PulledOptions["read"]> {
   return {
     rebalance_total: ["Rebalances that this member saw", () => counts.rebalances.stats.count],
     partition_migrations_total: ["Replicas that moved", () => counts.moved],
@@ -150,7 +150,7 @@ function counters({ cluster, runtime, counts }: HttpContext): Table<PulledOption
   };
 }
 
-function histograms({ runtime, counts }: HttpContext): Table<() => Labelled<Durations>> {
+function histograms({ runtime, counts }: MonitoringContext): Table<() => Labelled<Durations>> {
   return {
     rebalance_duration_seconds: ["How long rebalances took", () => [[{}, counts.rebalances]]],
     hook_duration_seconds: ["How long hooks took", () => by("hook", counts.hookDurations)],
@@ -166,7 +166,7 @@ function histograms({ runtime, counts }: HttpContext): Table<() => Labelled<Dura
 }
 
 /** Calls to the coordination service, if the member uses the named strategy. */
-function operations(runtime: HttpContext["runtime"], strategy: string): Labelled<Durations> {
+function operations(runtime: MonitoringContext["runtime"], strategy: string): Labelled<Durations> {
   const member = runtime();
   return member?.options.coordination.name === strategy ? by("op", member.strategy.operations) : [];
 }

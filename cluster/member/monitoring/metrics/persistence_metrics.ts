@@ -1,10 +1,10 @@
 import type { Database } from "../../../store/database/database.ts";
 import { persistenceProgress } from "../../../store/database/health.ts";
-import type { HttpContext } from "../monitoring_context.ts";
+import type { MonitoringContext } from "../monitoring_context.ts";
 import type { MetricTables } from "./metric_tables.ts";
 
 /** The metrics of persistence in PostgreSQL. They have no samples without it. */
-export function persistenceMetrics({ runtime }: HttpContext): MetricTables {
+export function persistenceMetrics({ runtime }: MonitoringContext): MetricTables {
   const of = (read: (database: Database) => number) => () => {
     const database = runtime()?.data.database;
     return database && read(database);

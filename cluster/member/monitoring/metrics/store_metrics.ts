@@ -9,10 +9,10 @@ import { storeNamespace } from "../../../store/core/keys.ts";
 import type { DataPlane } from "../../../store/server/data_plane.ts";
 import type { CallStats, StoreCounters } from "../../../store/stats.ts";
 import type { Table } from "../../../store/table/table.ts";
-import type { HttpContext } from "../monitoring_context.ts";
+import type { MonitoringContext } from "../monitoring_context.ts";
 import type { Labelled, MetricTables } from "./metric_tables.ts";
 
-export function storeMetrics({ runtime }: HttpContext): MetricTables {
+export function storeMetrics({ runtime }: MonitoringContext): MetricTables {
   const stores = () => [...runtime()?.data.stats.all ?? []];
   const byStore = (read: (counters: StoreCounters) => number) => () =>
     stores().map(([store, counters]): Sample => [{ store }, read(counters)]);

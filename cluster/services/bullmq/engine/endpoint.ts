@@ -4,7 +4,7 @@
  * @module
  */
 import type { Endpoint } from "../../../coordination/engine.ts";
-import type { ServiceKey } from "../../../coordination/components.ts";
+import type { ComponentKey } from "../../../coordination/components.ts";
 import type { StoreContext } from "../../../store/caller/member.ts";
 import { BULLMQ_SERVICE, type BullmqRequest, type BullmqService } from "./method.ts";
 
@@ -27,10 +27,10 @@ export const BULLMQ_CALLS: Endpoint<BullmqCalls> = {
 type Factory = (context: StoreContext) => BullmqService;
 
 /** The member supplies it, so that the adapter's bundle omits the service. */
-export const FACTORY: ServiceKey<Factory> = { name: "bullmq factory" };
+export const FACTORY: ComponentKey<Factory> = { name: "bullmq factory" };
 
 /** Returns the member's service, created on first use. */
 export function serviceOf(context: StoreContext): BullmqService {
-  const { services } = context;
-  return services.get(BULLMQ_SERVICE, () => services.find(FACTORY)!(context));
+  const { components } = context;
+  return components.get(BULLMQ_SERVICE, () => components.find(FACTORY)!(context));
 }

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { ServiceKey } from "../../../coordination/components.ts";
+import type { ComponentKey } from "../../../coordination/components.ts";
 import type { HostingService } from "../../../member/procedures/procedure_host.ts";
 import type { BullmqQueueStatus } from "../../../../kit/pure/bullmq_status.ts";
 import { jsonMethod, type Method } from "../../../../transport/rpc/method.ts";
@@ -43,7 +43,7 @@ export interface BullmqService extends HostingService {
   wait(partition: number, wait: Wait): Promise<Wakeup | false>;
 }
 
-export const BULLMQ_SERVICE: ServiceKey<BullmqService> = { name: "bullmq" };
+export const BULLMQ_SERVICE: ComponentKey<BullmqService> = { name: "bullmq" };
 
 export const WAIT: Method<readonly [partition: number, wait: Wait], Wakeup | false> = jsonMethod(
   "bullmq.wait",

@@ -21,8 +21,8 @@ const KIND: ProcedureKind = {
 
 /** Lets a member lead BullMQ's jobs, even if its program does not use them. */
 export function serveBullmq(context: StoreContext): void {
-  const { rpc, services } = context;
-  services.get(FACTORY, () => createService);
+  const { rpc, components } = context;
+  components.get(FACTORY, () => createService);
   rpc.respond(WAIT, async ([partition, wait]) => await serviceOf(context).wait(partition, wait));
   serveProcedure(context, KIND, BULLMQ_SERVICE, createService);
 }

@@ -13,7 +13,7 @@ import type { CallOptions } from "../../../../kit/calls.ts";
 import { Audience, type Deliver } from "./audience.ts";
 
 /** The messages that are published in one turn of the event loop. */
-interface Turn {
+interface PublishBatch {
   readonly messages: Message[];
   bytes: number;
   /** Shared by all of its `publish()` calls. */
@@ -52,7 +52,7 @@ export class Broker {
   readonly #mesh: Mesh;
   /** The calls that wait for links. */
   readonly #watchers = new Watchers((callback) => runStep(callback, this.#fail));
-  #turn: Turn | undefined;
+  #turn: PublishBatch | undefined;
   #origin: number | undefined;
   #lastSequence = 0;
   #isLeaving = false;
@@ -147,7 +147,7 @@ export class Broker {
     return turn.sent;
   }
 
-  #beginTurn(): Turn {
+  #beginTurn(): PublishBatch {
     const { promise, resolve } = Promise.withResolvers<void>();
     this.#context.defer(() => this.#flush());
     return { messages: [], bytes: 0, sent: promise, resolve };

@@ -6,7 +6,7 @@
  */
 import { abortable } from "@std/async";
 import { LeaseTime } from "../../../coordination/core/sessions/lease.ts";
-import { ClusterError } from "../../../coordination/errors.ts";
+import { ClusterError, isOutage } from "../../../coordination/errors.ts";
 import { LazyHeld } from "../../../coordination/lazy_held.ts";
 import type { Held } from "../../../coordination/leaderships.ts";
 import { MAX_LEASED_TICKETS } from "../../jobs/core/ticket_leases.ts";
@@ -20,7 +20,6 @@ import {
 } from "../../jobs/engine/messages.ts";
 import { LazyAbort } from "../../../../kit/lazy_abort.ts";
 import { pause, pauseAtMost } from "../../../../kit/scheduling/clock_waits.ts";
-import { isOutage } from "../../queues/caller/responses.ts";
 import type { ClientEnvironment } from "../../../client/data/environment.ts";
 import { CALL_TIMEOUT_MS, usableMs } from "../../../coordination/core/timing.ts";
 

@@ -1,4 +1,5 @@
 import { setMaxListeners } from "node:events";
+import { MIN_CLIENT_SESSION } from "../../../coordination/core/sessions/client_sessions.ts";
 import { ClusterError } from "../../../coordination/errors.ts";
 import type { Held } from "../../../coordination/leaderships.ts";
 import { assertName } from "../../jobs/core/names.ts";
@@ -11,7 +12,6 @@ import {
 } from "../../../../kit/pure/arguments.ts";
 import { within } from "../../../../kit/scheduling/clock_waits.ts";
 import { StoppedError } from "../../../../kit/stopped_error.ts";
-import { MIN_CLIENT_SESSION } from "../../queues/core/claim_expiry.ts";
 import { ACTION, LeasedLock, type LockEnvironment } from "./leased_lock.ts";
 import type { ClientExclusiveOptions } from "../../../client/data/types.ts";
 

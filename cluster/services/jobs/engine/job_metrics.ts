@@ -8,15 +8,15 @@ import type { MemberContext } from "../../../coordination/member_context.ts";
 import type { Clock } from "../../../../kit/clock.ts";
 import { Durations, roundBoundsMs } from "../../../../kit/pure/durations.ts";
 import type { JobProgress } from "../core/runs.ts";
-import type { ServiceKey } from "../../../coordination/components.ts";
+import type { ComponentKey } from "../../../coordination/components.ts";
 
-const JOB_METRICS: ServiceKey<JobMetrics> = { name: "job metrics" };
+const JOB_METRICS: ComponentKey<JobMetrics> = { name: "job metrics" };
 
 const WAIT_BOUNDS_MS = /* @__PURE__ */ roundBoundsMs(1, 300_000);
 
 /** The member's one instance. */
 export function jobMetricsOf(context: MemberContext): JobMetrics {
-  return context.services.get(JOB_METRICS, () => new JobMetrics(context.clock));
+  return context.components.get(JOB_METRICS, () => new JobMetrics(context.clock));
 }
 
 /** The jobs that a member schedules, and its calls that wait for locks. */

@@ -44,7 +44,7 @@ const WARN_INTERVAL_MS = 60_000;
 
 /** The member's job service, created on first use. */
 export function jobServiceOf(context: DataContext): JobService {
-  return context.services.get(JOB_SERVICE, () => new JobService(context));
+  return context.components.get(JOB_SERVICE, () => new JobService(context));
 }
 
 /** A lock that this member holds. */

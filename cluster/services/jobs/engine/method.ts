@@ -2,13 +2,13 @@ import type { JobStatus } from "../../../../kit/pure/job_status.ts";
 import type { AnyGrant } from "../core/grant.ts";
 import type { ClientTicket } from "../core/locks.ts";
 import { jsonMethod, type Method } from "../../../../transport/rpc/method.ts";
-import type { ServiceKey } from "../../../coordination/components.ts";
+import type { ComponentKey } from "../../../coordination/components.ts";
 
 /** Every member serves it, and loads the rest of this module with the first request. */
 export const JOBS: Method<unknown, unknown> = jsonMethod("jobs", "control");
 
 /** The member's `JobService`. */
-export const JOB_SERVICE: ServiceKey<{ readonly inventory: JobsInventory }> = { name: "jobs" };
+export const JOB_SERVICE: ComponentKey<{ readonly inventory: JobsInventory }> = { name: "jobs" };
 
 /** One member's part in jobs, locks and singletons, for operators. */
 export interface JobsInventory {

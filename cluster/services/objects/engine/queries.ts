@@ -42,7 +42,7 @@ export class ObjectQueries {
     const { rpc, clients, watchers } = this.#context;
     rpc.respond(SOCKET_QUERY, (partitions) => withSockets(partitions));
     clients.callObject = callObject;
-    this.#context.services.get(OBJECTS_SERVICE, () => ({ kinds, of, forgetAlarms }));
+    this.#context.components.get(OBJECTS_SERVICE, () => ({ kinds, of, forgetAlarms }));
     return new Promise((resolve) => watchers.subscribe(() => {}, resolve));
   }
 

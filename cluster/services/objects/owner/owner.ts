@@ -10,11 +10,11 @@ import { ActivationPools } from "./activation_pool.ts";
 import { OwnedPartition, type OwnedPartitionOptions } from "./owned_partition.ts";
 import { pause } from "../../../../kit/scheduling/clock_waits.ts";
 import type { MemberEngine } from "../../../member/runtime_context.ts";
-import type { ServiceKey } from "../../../coordination/components.ts";
+import type { ComponentKey } from "../../../coordination/components.ts";
 import { type ProcessMemory, processMemory } from "../../../store/memory/default_budget.ts";
 
 /** The memory that bounds a member's activations. */
-export const PROCESS_MEMORY: ServiceKey<ProcessMemory> = { name: "process memory" };
+export const PROCESS_MEMORY: ComponentKey<ProcessMemory> = { name: "process memory" };
 
 /** The part of a member that runs the objects of the partitions that it leads. */
 export class Owner implements ConnectionOwner {
@@ -31,7 +31,7 @@ export class Owner implements ConnectionOwner {
     this.services = new OwnerServices(context);
     this.pools = new ActivationPools(
       new ActivationLimit(
-        () => context.services.get(PROCESS_MEMORY, processMemory),
+        () => context.components.get(PROCESS_MEMORY, processMemory),
         (limit) =>
           this.services.warn(
             "memory is nearly full, so idle objects are deactivated early: give the process more memory, or keep less in each object",

@@ -24,7 +24,7 @@ type Context = Pick<
   | "state"
   | "local"
   | "monitor"
-  | "services"
+  | "components"
   | "pacer"
   | "fail"
   | "options"

@@ -19,7 +19,7 @@ import { Client } from "../../../../sim/objects/client.ts";
 function setMemory({ owner }, containerLimitBytes, usedBytes) {
   const usage = () => ({ heapBytes: 0, totalBytes: usedBytes() });
   const memory = { heapLimitBytes: Infinity, containerLimitBytes, usage };
-  internalsOf(owner.cluster, "test").running("test").services.get(PROCESS_MEMORY, () => memory);
+  internalsOf(owner.cluster, "test").running("test").components.get(PROCESS_MEMORY, () => memory);
 }
 
 describe("objects: lifecycle and limits", () => {

@@ -12,7 +12,7 @@ async function idleQueues(count, change = (watch) => watch) {
   const seen = { watches: [], tasks: [] };
   for (const member of members) await queue(member, "load").work(() => {}).close();
   for (const member of members) {
-    const leader = runtimeOf(member).services.find(QUEUE_SERVICE);
+    const leader = runtimeOf(member).components.find(QUEUE_SERVICE);
     const watch = leader.watch.bind(leader);
     leader.watch = (request) => (seen.watches.push(request), watch(change(request)));
   }

@@ -9,9 +9,9 @@ import type { RequestContext } from "../../../store/caller/member.ts";
 import type { CallStats } from "../../../store/stats.ts";
 import type { Add, AddRefusal } from "../core/commands.ts";
 import { sendCommand } from "./send.ts";
-import type { ServiceKey } from "../../../coordination/components.ts";
+import type { ComponentKey } from "../../../coordination/components.ts";
 
-const ADD_BATCHES: ServiceKey<AddBatches> = { name: "add batches" };
+const ADD_BATCHES: ComponentKey<AddBatches> = { name: "add batches" };
 
 /** The budget is checked once for a batch, so it must be small. */
 const MAX_BATCH_LENGTH = 16 * 1024;
@@ -31,7 +31,7 @@ interface Batch {
 
 /** The member's one instance. */
 export function addBatchesOf(context: RequestContext): AddBatches {
-  return context.services.get(ADD_BATCHES, () => new AddBatches(context));
+  return context.components.get(ADD_BATCHES, () => new AddBatches(context));
 }
 
 /** Collects consecutive adds, and sends them as one command. */

@@ -28,7 +28,10 @@ export class QueueCounters {
 
 /** The member's one instance. */
 export function queueCountersOf(
-  context: Pick<MemberContext, "services">,
+  context: Pick<MemberContext, "components">,
 ): NamedCounters<QueueCounters> {
-  return context.services.get(COUNTERS_SERVICE, () => new NamedCounters(() => new QueueCounters()));
+  return context.components.get(
+    COUNTERS_SERVICE,
+    () => new NamedCounters(() => new QueueCounters()),
+  );
 }

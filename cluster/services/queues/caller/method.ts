@@ -5,15 +5,15 @@
  */
 import { jsonMethod, type Method } from "../../../../transport/rpc/method.ts";
 import type { Backlog, TaskCounts } from "../core/commands.ts";
-import type { ServiceKey } from "../../../coordination/components.ts";
+import type { ComponentKey } from "../../../coordination/components.ts";
 import type { HostingService } from "../../../member/procedures/procedure_host.ts";
 import type { NamedCounters } from "../../../../kit/pure/named_counters.ts";
 import type { QueueCounters } from "./counters.ts";
 
 /** The member's {@link QueueLeader}. */
-export const QUEUE_SERVICE: ServiceKey<QueueLeader> = { name: "queues" };
+export const QUEUE_SERVICE: ComponentKey<QueueLeader> = { name: "queues" };
 /** The member's `queueCountersOf`, for readers that must not load it. */
-export const COUNTERS_SERVICE: ServiceKey<NamedCounters<QueueCounters>> = {
+export const COUNTERS_SERVICE: ComponentKey<NamedCounters<QueueCounters>> = {
   name: "queue counters",
 };
 

@@ -23,11 +23,11 @@ import { pause, within } from "../../../../kit/scheduling/clock_waits.ts";
 import { trimOldest } from "../../../../kit/pure/trim_oldest.ts";
 import { warnOnce } from "../../../store/caller/arguments.ts";
 import type { CallSettings } from "../../../store/caller/call.ts";
-import type { ServiceKey } from "../../../coordination/components.ts";
+import type { ComponentKey } from "../../../coordination/components.ts";
 
-const QUEUE_POLICIES: ServiceKey<Policies> = { name: "queue policies" };
+const QUEUE_POLICIES: ComponentKey<Policies> = { name: "queue policies" };
 /** What holds calls for a declared policy: a member's {@link Policies}, or a client's counterpart. */
-export const POLICY_GATE: ServiceKey<Pick<Policies, "whenInForce">> = QUEUE_POLICIES;
+export const POLICY_GATE: ComponentKey<Pick<Policies, "whenInForce">> = QUEUE_POLICIES;
 
 const CONFIGURE = "set the policy of a queue";
 const RETRY_MS = 250;
@@ -39,17 +39,17 @@ type Held = (error?: unknown) => void;
 
 /** The member's one instance. */
 export function policiesOf(context: MemberContext): Policies {
-  return context.services.get(QUEUE_POLICIES, () => new Policies(context));
+  return context.components.get(QUEUE_POLICIES, () => new Policies(context));
 }
 
 /** Calls `send` now, or in call order once the policy that this process has declared is in force. */
 export function whenInForce<T>(
-  { services }: Pick<MemberContext, "services">,
+  { components }: Pick<MemberContext, "components">,
   queue: string,
   settings: CallSettings,
   send: () => Promise<T>,
 ): T | Promise<T> {
-  return services.find(POLICY_GATE)?.whenInForce(queue, settings, send) ?? send();
+  return components.find(POLICY_GATE)?.whenInForce(queue, settings, send) ?? send();
 }
 
 /** A member's access to each queue's policy, and to whether the queue is paused. */

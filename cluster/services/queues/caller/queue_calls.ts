@@ -19,9 +19,9 @@ import { TaskIds } from "./task_ids.ts";
 import type { QueueClient, QueueControls, ResultOptions, TaskOptions } from "./types.ts";
 import type { Caller } from "../../../coordination/engine.ts";
 import { type QueueEndpoint, QUEUES } from "./endpoint.ts";
-import type { ServiceKey } from "../../../coordination/components.ts";
+import type { ComponentKey } from "../../../coordination/components.ts";
 
-const TASK_IDS: ServiceKey<TaskIds> = { name: "task ids" };
+const TASK_IDS: ComponentKey<TaskIds> = { name: "task ids" };
 
 const ADD = "add a task";
 const CALL_OPTIONS = ["signal"];
@@ -146,7 +146,7 @@ export function queueClientOf<T, R = unknown>(
       if (options !== NO_OPTIONS) assertOptions(ADD, options, ADD_OPTIONS);
       const context = servingContext(host, ADD);
       const {
-        id = context.services.get(TASK_IDS, () => new TaskIds(context)).next(),
+        id = context.components.get(TASK_IDS, () => new TaskIds(context)).next(),
         key,
         signal,
       } = options;

@@ -18,23 +18,6 @@ import { NOT_STORED, parseTaskName } from "../core/records.ts";
 import { failureOf, thrownOf } from "./failures.ts";
 import type { FailedTask, TaskInfo } from "./types.ts";
 
-const OUTAGES: ReadonlySet<string> = new Set([
-  "databaseUnavailable",
-  "diskFailed",
-  "noLeader",
-  "noMajority",
-  "overloaded",
-  "restoring",
-  "timeout",
-  "tooFewReplicas",
-  "unreachable",
-]);
-
-/** Whether a read that failed so can succeed later, with no change to the caller's configuration. */
-export function isOutage(error: unknown): boolean {
-  return error instanceof ClusterError && OUTAGES.has(error.reason);
-}
-
 /** The error of a command that has thrown in its leader, and so has changed nothing. */
 export function leaderFailedError(verb: string, queue: string): ClusterError {
   return new ClusterError(

@@ -7,6 +7,7 @@
 import { memberOf } from "../../../coordination/core/state.ts";
 import type { Clock } from "../../../../kit/clock.ts";
 import { pause, within } from "../../../../kit/scheduling/clock_waits.ts";
+import { isOutage } from "../../../coordination/errors.ts";
 import type { StoreContext } from "../../../store/caller/member.ts";
 import type { Write } from "../../../store/core/change.ts";
 import { jsonMethod, type Method } from "../../../../transport/rpc/method.ts";
@@ -14,7 +15,6 @@ import { Timeouts } from "../../../../kit/scheduling/timeouts.ts";
 import type { TaskOutcome } from "../core/commands.ts";
 import { stateKey } from "../core/records.ts";
 import { policiesOf } from "./policies.ts";
-import { isOutage } from "./responses.ts";
 import { sendQuery } from "./send.ts";
 
 const MAX_WAITERS = 65_536;

@@ -1,12 +1,12 @@
 import type { CallOptions } from "../../../../kit/calls.ts";
 import { pause } from "../../../../kit/scheduling/clock_waits.ts";
+import { isOutage } from "../../../coordination/errors.ts";
 import type { TaskOutcome } from "../core/commands.ts";
 import { parseTaskName } from "../core/records.ts";
 import { type QueueEndpoint, QueueOperations } from "../caller/endpoint.ts";
 import { POLICY_GATE } from "../caller/policies.ts";
-import { isOutage } from "../caller/responses.ts";
 import type { TaskAddress } from "../caller/results.ts";
-import type { ClientEngine } from "../../../client/data/caller.ts";
+import type { ClientCaller } from "../../../client/data/caller.ts";
 import type { SafeRequest } from "../../../client/data/requests.ts";
 import type { Served } from "../../../client/data/session.ts";
 
@@ -14,12 +14,12 @@ const RETRY_MS = 250;
 
 /** The remote endpoint of queues. A member executes the calls that need the control plane or a long poll. */
 export class ClientQueues extends QueueOperations {
-  readonly #engine: ClientEngine;
+  readonly #caller: ClientCaller;
 
-  constructor(engine: ClientEngine) {
-    super(engine);
-    this.#engine = engine;
-    engine.services.get(POLICY_GATE, () => engine.policies);
+  constructor(caller: ClientCaller) {
+    super(caller);
+    this.#caller = caller;
+    caller.components.get(POLICY_GATE, () => caller.policies);
   }
 
   async outcome(
@@ -27,7 +27,7 @@ export class ClientQueues extends QueueOperations {
     _maxWaitMs: undefined,
     options: CallOptions,
   ): Promise<TaskOutcome> {
-    const { clock, session } = this.#engine;
+    const { clock, session } = this.#caller;
     const waitMs = session.context.settings.timeoutMs / 4;
     const call = { method: "result", ...parseTaskName(name), waitMs } as const;
     for (;;) {
@@ -46,7 +46,7 @@ export class ClientQueues extends QueueOperations {
   ): Promise<void> {
     const call = { method: paused ? "pause" : "resume" } as const;
     return this.#call(
-      { type: "queue", queue: name, call, order: this.#engine.order.next() },
+      { type: "queue", queue: name, call, order: this.#caller.order.next() },
       options,
     );
   }
@@ -62,7 +62,7 @@ export class ClientQueues extends QueueOperations {
     request: () => Promise<Served>,
   ): Promise<Value> {
     this.afterAdds();
-    const { value } = await this.#engine.policies.whenInForce(queue, { signal }, request);
+    const { value } = await this.#caller.policies.whenInForce(queue, { signal }, request);
     return value === "" ? undefined as Value : JSON.parse(value);
   }
 
@@ -74,7 +74,7 @@ export class ClientQueues extends QueueOperations {
     return this.send(
       request.queue,
       options,
-      () => this.#engine.session.request(request, { signal }),
+      () => this.#caller.session.request(request, { signal }),
     );
   }
 }

@@ -4,8 +4,8 @@
  * @module
  */
 import { setMaxListeners } from "node:events";
+import { MIN_CLIENT_SESSION } from "../../../coordination/core/sessions/client_sessions.ts";
 import type { MemberContext } from "../../../coordination/member_context.ts";
-import { MIN_CLIENT_SESSION } from "../core/claim_expiry.ts";
 import type { RelayedCommand, RelayRequest, WorkerIdentity } from "../engine/worker_relay.ts";
 import { WatchBatches } from "../worker/watch_batches.ts";
 import type { WorkerCommand, WorkerHost } from "../worker/worker_host.ts";

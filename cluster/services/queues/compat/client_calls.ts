@@ -7,7 +7,7 @@ import { failedTaskOf, resultOf, taskInfoOf } from "../caller/responses.ts";
 import type { QueueClient, QueueControls, QueueStats, TaskOptions } from "../caller/types.ts";
 import type { CallOptions } from "../../../../kit/calls.ts";
 import { assertOptions } from "../../../../kit/pure/arguments.ts";
-import type { ClientEngine } from "../../../client/data/caller.ts";
+import type { ClientCaller } from "../../../client/data/caller.ts";
 import type { ClientQueues } from "../client/queues.ts";
 import type { ClientFailedPage, OlderQueueCall } from "../../../member/compat/client_requests.ts";
 
@@ -15,7 +15,7 @@ const ADD = "add a task";
 
 /** The methods of a queue that differ when a member executes them. */
 export function queueCalls<T, R>(
-  { session, policies, logger }: ClientEngine,
+  { session, policies, logger }: ClientCaller,
   queues: ClientQueues,
   queue: string,
 ): Partial<QueueClient<T> & QueueControls<R>> {

@@ -9,8 +9,6 @@
 import { assert } from "../../../../kit/pure/assert.ts";
 import { type Claim, tokenOf } from "./records.ts";
 
-/** A client worker claims under a random number from here on, which no member's session reaches. */
-export const MIN_CLIENT_SESSION: number = 2 ** 52;
 /** A longer gap between two checks is a pause of the leader, in which no renewal could arrive. */
 const MAX_GAP_MS = 1_000;
 

@@ -7,6 +7,7 @@
 import { setMaxListeners } from "node:events";
 import { hasFeature } from "../../../coordination/core/features.ts";
 import type { State } from "../../../coordination/core/state.ts";
+import { isOutage } from "../../../coordination/errors.ts";
 import {
   type Hosted,
   type LedPartition,
@@ -40,7 +41,6 @@ import {
 import { policiesOf } from "../caller/policies.ts";
 import { Recovery } from "./recovery.ts";
 import { ENDED, ResultWaiters, type TaskAddress } from "../caller/results.ts";
-import { isOutage } from "../caller/responses.ts";
 import { sendCommand } from "../caller/send.ts";
 import { traceOf, withoutMessage } from "../caller/trace.ts";
 import { Watches } from "./watches.ts";
@@ -68,7 +68,7 @@ interface Led extends LedPartition {
 
 /** Returns the member's queue leader, created on first use. */
 export function queueLeaderOf(context: StoreContext): QueueLeader {
-  return context.services.get(QUEUE_SERVICE, () => createLeader(context));
+  return context.components.get(QUEUE_SERVICE, () => createLeader(context));
 }
 
 /** Lets a member lead tasks, even if its program uses no queue. */

@@ -3,10 +3,11 @@
  *
  * @module
  */
+import { MIN_CLIENT_SESSION } from "../../../coordination/core/sessions/client_sessions.ts";
 import { hasSessionEnded, type State } from "../../../coordination/core/state.ts";
 import { pauseAtMost } from "../../../../kit/scheduling/clock_waits.ts";
 import type { StoreContext } from "../../../store/caller/member.ts";
-import { ClaimExpiry, type HolderStatus, MIN_CLIENT_SESSION } from "../core/claim_expiry.ts";
+import { ClaimExpiry, type HolderStatus } from "../core/claim_expiry.ts";
 import type { Command, Renewal } from "../core/commands.ts";
 import type { PartitionQueues } from "../core/partition_queues.ts";
 import { type Claim, workerAddrOf } from "../core/records.ts";

@@ -5,6 +5,7 @@
  * @module
  */
 import { hasFeature } from "../../../coordination/core/features.ts";
+import { MIN_CLIENT_SESSION } from "../../../coordination/core/sessions/client_sessions.ts";
 import { ClusterError } from "../../../coordination/errors.ts";
 import type { RequestOrder } from "../../../../kit/pure/request_order.ts";
 import { count } from "../../../../kit/pure/shapes.ts";
@@ -15,7 +16,6 @@ import type { CallSettings } from "../../../store/caller/call.ts";
 import { operation } from "../../../store/core/operation.ts";
 import { Timeouts } from "../../../../kit/scheduling/timeouts.ts";
 import { assertName } from "../caller/arguments.ts";
-import { MIN_CLIENT_SESSION } from "../core/claim_expiry.ts";
 import { decodeCommand } from "../core/commands.ts";
 import { queueCountersOf } from "../caller/counters.ts";
 import { MAX_BATCHED_WATCHES, type Watch } from "../caller/method.ts";
