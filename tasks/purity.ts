@@ -16,12 +16,12 @@
 const TEST = "(?!.*(_test|_bench|_harness\\w*|_conformance)\\.ts$)[^]*\\.ts$";
 const PURE = new RegExp(`(^|/)(shard|(?<!coordination/)gossip|placement|core|kit/pure)/${TEST}`);
 const PUBLISHED = new RegExp(
-  `(^|/)(kit|shard|gossip|raft|cluster|membership|transport|memconn|advertise|discovery|metrics|migrate|dashboard|adapters)/${TEST}`,
+  `(^|/)(kit|shard|gossip|raft|cluster|membership|transport|memconn|advertise|discovery|metrics|client|migrate|objects|dashboard|adapters)/${TEST}`,
 );
 const CLI = new RegExp(`(^|/)cli/${TEST}`);
 const ASSERTION_MODULES = /^(jsr:)?@std\/assert|^(node:)?assert(\/|$)/;
 const EDGES =
-  /(^|\/)(membership|transport|memconn|advertise|discovery|metrics|cluster|etcd|postgres|store(?!\/core\/)|jobs|client|migrate|cli|dashboard|objects|driver|engine|api|caller|worker|member)\/|(^|\/)kit\/(?!pure\/)/;
+  /(^|\/)(membership|transport|memconn|advertise|discovery|metrics|cluster(?!\/store\/core\/)|etcd|postgres|store(?!\/core\/)|jobs|client|migrate|cli|dashboard|objects|driver|engine|api|caller|worker|member)\/|(^|\/)kit\/(?!pure\/)/;
 const GLOBALS = new Set([
   "Date",
   "performance",

@@ -96,8 +96,8 @@ if ("Deno" in globalThis) {
         for (
           const file of [
             "cluster/store/x.ts",
-            "messaging/queue/x.ts",
-            "compat/store/x.ts",
+            "cluster/services/queues/x.ts",
+            "adapters/x.ts",
             "cli/x.ts",
           ]
         ) {
