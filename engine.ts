@@ -6,46 +6,19 @@
 import { RELEASE } from "./kit/release.ts";
 import process from "node:process";
 import { parentPort, workerData } from "node:worker_threads";
-import { BULLMQ_CALLS } from "./cluster/services/bullmq/engine/endpoint.ts";
 import { Cluster } from "./cluster/cluster.ts";
-import { ADMIN } from "./cluster/member/admin_endpoint.ts";
 import type { EngineData } from "./cluster/thread/application/thread.ts";
 import { EngineHost } from "./cluster/thread/engine/engine_host.ts";
 import { isEnvelope } from "./cluster/thread/protocol.ts";
-import { CACHE_SOURCE } from "./cluster/thread/read_cache.ts";
 import { COUNTER, SharedMemory } from "./cluster/thread/shared_memory.ts";
 import type { Coordination } from "./cluster/coordination/coordination.ts";
 import { gossip, raft } from "./cluster/coordination/embedded.ts";
-import type { Endpoint } from "./cluster/coordination/engine.ts";
 import { etcd } from "./cluster/coordination/etcd/etcd.ts";
 import { postgres } from "./cluster/coordination/postgres/postgres.ts";
-import { JOB_CALLS } from "./cluster/services/jobs/engine/endpoint.ts";
-import { QUEUES } from "./cluster/services/queues/caller/endpoint.ts";
 import { ignoreMemberVariables } from "./kit/environment.ts";
 import { nextTurn } from "./kit/scheduling/next_turn.ts";
-import { CHANNELS } from "./cluster/services/channels/engine/broker.ts";
-import { WORKERS } from "./cluster/services/queues/engine/workers.ts";
-import { OBJECT_DATA } from "./cluster/services/objects/engine/data.ts";
-import { PIPES } from "./cluster/services/objects/engine/pipes.ts";
-import { OBJECT_HANDOFFS } from "./cluster/services/objects/engine/handoffs.ts";
-import { OBJECT_QUERIES } from "./cluster/services/objects/engine/queries.ts";
-import { STORES } from "./cluster/store/caller/endpoint.ts";
 import { unpackBatch } from "./cluster/thread/bridge/packing.ts";
 
-const ENDPOINTS: readonly Endpoint<unknown>[] = [
-  ADMIN,
-  BULLMQ_CALLS,
-  CACHE_SOURCE,
-  CHANNELS,
-  JOB_CALLS,
-  OBJECT_DATA,
-  OBJECT_HANDOFFS,
-  OBJECT_QUERIES,
-  PIPES,
-  QUEUES,
-  STORES,
-  WORKERS,
-];
 const STRATEGIES: Readonly<Record<string, (options: never) => Coordination>> = {
   raft,
   etcd,
@@ -87,7 +60,6 @@ export function runEngine(): void {
     shared,
     send: (message) => parentPort!.postMessage({ ckEngine: message }),
     defer: nextTurn,
-    endpointOf: (name) => ENDPOINTS.find((endpoint) => endpoint.name === name)!,
     join: (options) =>
       Cluster.join({ ...options, coordination: STRATEGIES[strategy]!(strategyOptions as never) }),
   });

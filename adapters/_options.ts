@@ -3,9 +3,10 @@
  *
  * @module
  */
+import { checkHost } from "../cluster/member/handles/host_resolver.ts";
 import type { ReadOptions, StoreOptions } from "../cluster/mod.ts";
 import { misuse } from "../kit/pure/options.ts";
-import { type AdapterHost, checkHost } from "./_host.ts";
+import type { AdapterHost } from "./_host.ts";
 import { assertOptions, assertRange } from "../kit/pure/arguments.ts";
 
 /** Options of every adapter on the store. */

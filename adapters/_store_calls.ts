@@ -6,6 +6,7 @@
  */
 import process from "node:process";
 import type { ClientStore } from "../cluster/client/data/types.ts";
+import { HostResolver } from "../cluster/member/handles/host_resolver.ts";
 import type { Cluster, StoreOptions } from "../cluster/mod.ts";
 import { CALL_TIMEOUT_MS } from "../cluster/coordination/core/timing.ts";
 import { ClusterError } from "../cluster/coordination/errors.ts";
@@ -16,7 +17,7 @@ import { LogThrottle } from "../kit/logger.ts";
 import { Queue } from "../kit/pure/queue.ts";
 import { FOR_ADAPTER } from "../cluster/store/caller/arguments.ts";
 import { Deadlines } from "./_deadlines.ts";
-import { type AdapterHost, HostResolver, type ReadyHost } from "./_host.ts";
+import type { AdapterHost, ReadyHost } from "./_host.ts";
 import type { AdapterOptions } from "./_options.ts";
 import type { Caller, Engine } from "../cluster/coordination/engine.ts";
 import type { ComponentKey } from "../cluster/coordination/components.ts";
@@ -39,7 +40,7 @@ export class StoreCalls<V> {
   readonly #timeoutMs: number | undefined;
   readonly #waiting = new Queue<{ readonly signal: AbortSignal; start(): void }>();
   readonly #throttle = new LogThrottle(10_000);
-  readonly #resolver: HostResolver;
+  readonly #resolver: HostResolver<ReadyHost>;
   #name = "";
   #member: Cluster | undefined;
   #store: ClientStore<V> | undefined;

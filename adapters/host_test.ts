@@ -5,7 +5,7 @@ import { once } from "node:events";
 import { after, before, describe, it } from "node:test";
 import { Server } from "socket.io";
 import { Link } from "../cluster/client/data/link.ts";
-import { connectRetryOf } from "../cluster/client/connect_retry.ts";
+import { connectRetryOf } from "../cluster/member/handles/connect_retry.ts";
 import { createClient, StoppedError } from "../cluster/client/mod.ts";
 import { Cluster, ClusterError } from "../cluster/mod.ts";
 import { nextTurn } from "../kit/scheduling/next_turn.ts";

@@ -4,11 +4,8 @@
  * @module
  */
 import { Buffer } from "node:buffer";
-import {
-  OPERATOR_PROTOCOL,
-  type OperatorMessage,
-  type OperatorRequest,
-} from "../cluster/member/operator/protocol.ts";
+import { OPERATOR_PROTOCOL, type OperatorMessage } from "../cluster/member/operator/protocol.ts";
+import type { CommandRequest } from "./requests.ts";
 import { wordOf } from "../kit/pure/words.ts";
 import { timeout } from "../kit/scheduling/system_timeouts.ts";
 import { dialWithin } from "../transport/conn/dial_within.ts";
@@ -25,7 +22,7 @@ import { note, printable } from "./terminal.ts";
 
 const DIAL_TIMEOUT_MS = 10_000;
 /** The requests that a member may carry out after their stream is lost. */
-const CHANGES: readonly OperatorRequest["type"][] = [
+const CHANGES: readonly CommandRequest["type"][] = [
   "admin",
   "clear",
   "runJob",
@@ -118,8 +115,8 @@ export class Operator {
   }
 
   /** Yields the results of a request. @throws {Failure} */
-  async *results<T>(request: OperatorRequest): AsyncGenerator<T> {
-    const connection = await connect<OperatorMessage>(
+  async *results<T>(request: CommandRequest): AsyncGenerator<T> {
+    const connection = await connect<OperatorMessage | CommandRequest>(
       this.#remote,
       OPERATOR_PROTOCOL,
       this.#options,
@@ -143,7 +140,7 @@ export class Operator {
   }
 
   /** The only result of a request; `undefined` if it has none. */
-  async result<T>(request: OperatorRequest): Promise<T> {
+  async result<T>(request: CommandRequest): Promise<T> {
     return (await Array.fromAsync(this.results<T>(request)))[0]!;
   }
 

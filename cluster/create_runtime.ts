@@ -11,9 +11,10 @@ import { MemberRuntime } from "./member/member_runtime.ts";
 import type { MemberRuntimeOptions } from "./member/runtime_options.ts";
 import { leaderHookWork, runAssignmentHook } from "./member/hook_calls.ts";
 import { serveOperators } from "./member/operator/serve.ts";
-import { profileOf, type ResolvedOptions } from "./member/resolved_options.ts";
+import { hasApplicationData, profileOf, type ResolvedOptions } from "./member/resolved_options.ts";
 import { seenByLeader, serveSeen } from "./member/handoff/leader_view.ts";
 import { applyProviderAssignment } from "./member/handoff/provider_transfer.ts";
+import { SERVICES } from "./service_table.ts";
 import { warnAboutEnvironment } from "./start/environment_warnings.ts";
 import { onProcessExit } from "./start/process_exit.ts";
 import { announceExit, serveExits } from "./coordination/exits.ts";
@@ -94,7 +95,7 @@ export function createRuntime(
         forMs,
       ),
   });
-  const hasAppData = hooks.partitionAssigned !== undefined || provide !== undefined;
+  const hasAppData = hasApplicationData(rest);
   const streams = memberTransport((simulatedHost?.transport ?? transport)!, options(), clock);
   const establishedMs = clock.now() + rest.probationMs;
   const runtime: MemberRuntime = new MemberRuntime({
@@ -108,10 +109,11 @@ export function createRuntime(
     addr,
     writer,
     application,
+    services: SERVICES,
+    partition: (key) => cluster.partition(key),
     clients: {
       clusterName: rest.clusterName,
       hasSecret: secret !== undefined || simulatedHost?.trustsClients === true,
-      partition: (key) => cluster.partition(key),
       isClosing,
     },
     persistence,

@@ -7,10 +7,9 @@ import { fileURLToPath } from "node:url";
 import { needs } from "./_needs.ts";
 
 /**
- * Lowest first. A module imports only from earlier rows; type-only and dynamic imports count. A file
- * belongs to the longest path listed.
- *
- * A feature's `core` is pure, its `engine` runs in the member, and its `api` takes a `Cluster`.
+ * Lowest first. Each entry is a whole folder, which imports only from earlier rows; type-only and
+ * dynamic imports count. A file belongs to the longest path listed, and `*` makes each folder there
+ * a module of its own.
  */
 const LAYERS = [
   ["kit"],
@@ -19,27 +18,22 @@ const LAYERS = [
   ["memconn", "advertise", "metrics"],
   ["membership"],
   ["raft"],
-  ["coordination"],
-  ["store"],
-  [
-    "cluster/services/jobs/core",
-    "cluster/services/queues/core",
-    "cluster/services/bullmq/core",
-    "adapters/rate-limit/core",
-  ],
-  ["cluster/services/jobs/engine"],
-  // Both use the paced loads of jobs.
-  ["cluster/services/queues/engine", "cluster/services/bullmq/engine"],
-  ["cluster/services/channels/engine"],
+  ["cluster/coordination"],
+  ["cluster/store"],
+  ["cluster/member"],
+  ["cluster/services/*"],
+  ["cluster/client"],
   ["cluster"],
-  ["cluster/services/jobs/api", "cluster/services/queues/api", "cluster/services/channels/api"],
-  ["cluster/services/jobs/mod.ts", "cluster/services/messaging.ts"],
-  ["objects", "migrate"],
-  ["client"],
-  // The entry point `@ck/cluster/metrics` re-exports Raft's metrics, so no module may import it.
-  ["adapters", "cli", "mod.ts", "engine.ts", "metrics/mod.ts"],
+  ["adapters", "cli", "migrate"],
   ["sim"],
 ];
+/** These files of exports gather several layers, so only other entry files may import them. */
+const ENTRY_FILE =
+  /^(engine|(metrics\/|cluster\/services\/\w+\/)?mod|cluster\/services\/messaging)\.ts$/;
+/** Within `cluster/`, only the two tables and the client's public types may import a service. */
+const MAY_IMPORT_SERVICES = /^cluster\/((client\/)?service_table|client\/(client|mod))\.ts$/;
+/** Within a service, these folders import no later one. */
+const SERVICE_PARTS = ["core", "engine", "api"];
 const NOT_LIBRARY =
   /^(\..*|bench|dist|docs|examples|node_modules|tasks|tests|testdata)$|_test\.ts$|^_(harness|conformance)/;
 const NO_CYCLES = /^(kit|raft\/core)\//;
@@ -88,17 +82,45 @@ function cycles(sources: Sources, withTypes: boolean) {
 }
 
 const MODULES = LAYERS.flat().sort((a, b) => b.length - a.length);
+const serviceOf = (file: string) => /^cluster\/services\/\w+(?=\/)/.exec(file)?.[0];
 const moduleOf = (file: string) =>
-  MODULES.find((path) => `${file.replace(/^compat\//, "")}/`.startsWith(`${path}/`));
+  serviceOf(file) ? "cluster/services/*" : MODULES.find((path) => file.startsWith(`${path}/`));
 const layerOf = (file: string) => LAYERS.findIndex((row) => row.includes(moduleOf(file)));
+const partOf = (file: string) => SERVICE_PARTS.indexOf(file.split("/")[3]);
+
+function mayImport(file: string, { target, typeOnly }) {
+  if (layerOf(target) < 0 && !ENTRY_FILE.test(target)) return false;
+  if (moduleOf(file) === "sim") return true;
+  if (ENTRY_FILE.test(file)) return moduleOf(target) !== "sim";
+  if (ENTRY_FILE.test(target)) return false;
+  if (serviceOf(file) && serviceOf(file) === serviceOf(target)) {
+    if (partOf(file) === 0) return partOf(target) === 0;
+    return partOf(file) < 0 || partOf(target) <= partOf(file);
+  }
+  if (serviceOf(target) && file.startsWith("cluster/")) return MAY_IMPORT_SERVICES.test(file);
+  // A service's public functions take a `Cluster`.
+  if (serviceOf(file) && target === "cluster/cluster.ts") {
+    return typeOnly && !/\/(core|engine)\//.test(file);
+  }
+  return layerOf(target) < layerOf(file) || moduleOf(target) === moduleOf(file);
+}
+
+/** The files that are evaluated when one is imported. */
+function loadedBy(sources: Sources, entry: string) {
+  const files = new Set([entry]);
+  for (const file of files) {
+    const eager = sources[file].replace(/\bimport\(/g, "(");
+    for (const { target, typeOnly } of importsOf(file, eager)) if (!typeOnly) files.add(target);
+  }
+  return [...files];
+}
 
 function violations(sources: Sources) {
   const found = [];
   for (const [file, source] of Object.entries(sources)) {
-    if (layerOf(file) < 0) found.push(`${file} is in no layer`);
-    for (const { target } of importsOf(file, source)) {
-      const isBelow = layerOf(target) >= 0 && layerOf(target) < layerOf(file);
-      if (!isBelow && moduleOf(target) !== moduleOf(file)) found.push(`${file} imports ${target}`);
+    if (layerOf(file) < 0 && !ENTRY_FILE.test(file)) found.push(`${file} is in no layer`);
+    for (const one of importsOf(file, source)) {
+      if (!mayImport(file, one)) found.push(`${file} imports ${one.target}`);
     }
   }
   for (const group of cycles(sources, false)) found.push(`runtime cycle: ${group}`);
@@ -138,27 +160,61 @@ describe("imports", () => {
         "await import(%);",
       ]
     ) {
-      const source = form.replace("%", '"../jobs/engine/b.ts"');
-      assertEquals(violations({ "store/a.ts": source }), ["store/a.ts imports jobs/engine/b.ts"]);
-      assertEquals(violations({ "cluster/a.ts": source }), []);
+      const source = form.replace("%", '"../member/b.ts"');
+      assertEquals(violations({ "cluster/store/a.ts": source }), [
+        "cluster/store/a.ts imports cluster/member/b.ts",
+      ]);
+      assertEquals(violations({ "cluster/client/a.ts": source }), []);
     }
-    assertEquals(violations({ "store/a.ts": 'import "../compat/store/b.ts";' }), []);
     assertEquals(violations({ "other/a.ts": "" }), ["other/a.ts is in no layer"]);
   });
 
-  it("go from a feature's api to its engine to its core, and only the api sees the cluster", () => {
-    for (const feature of ["jobs", "cluster/services/queues"]) {
-      const order = [`${feature}/core`, `${feature}/engine`, "cluster", `${feature}/api`];
-      for (const [i, from] of order.entries()) {
-        for (const [j, to] of order.entries()) {
-          const source = `import "./${posix.relative(from, `${to}/b.ts`)}";`;
-          const expected = j > i ? [`${from}/a.ts imports ${to}/b.ts`] : [];
-          assertEquals(violations({ [`${from}/a.ts`]: source }), expected);
-        }
-      }
-      assertEquals(violations({ [`${feature}/a.ts`]: "" }), [`${feature}/a.ts is in no layer`]);
+  it("reach a service only through a table, and go from its api to its engine to its core", () => {
+    const cases = [
+      ["service_table", "services/a/service", true],
+      ["client/service_table", "services/a/client/open", true],
+      ["cluster", "services/a/service", false],
+      ["member/x", "services/a/service", false],
+      ["client/data/x", "services/a/client/open", false],
+      ["services/b/x", "services/a/x", false],
+      ["services/a/client/x", "client/data/x", false],
+      ["services/a/api/x", "services/a/engine/x", true],
+      ["services/a/engine/x", "services/a/core/x", true],
+      ["services/a/engine/x", "services/a/api/x", false],
+      ["services/a/core/x", "services/a/engine/x", false],
+      ["services/a/core/x", "services/a/x", false],
+      ["services/a/api/x", "cluster", true],
+      ["services/a/api/x", "cluster", false, "import"],
+      ["services/a/engine/x", "cluster", false],
+      ["services/a/api/x", "services/a/mod", false],
+    ];
+    for (const [from, to, isAllowed, keyword = "import type"] of cases) {
+      const source = `${keyword} { A } from "./${posix.relative(`/${from}/..`, `/${to}`)}.ts";`;
+      assertEquals(
+        violations({ [`cluster/${from}.ts`]: source }).length === 0,
+        isAllowed,
+        `${from} → ${to}`,
+      );
     }
   });
+
+  it(
+    "load no service with Cluster, no owner of objects with a member, and no engine with a client",
+    needs("read"),
+    () => {
+      const sources = readSources();
+      const loaded = (entry, pattern) =>
+        loadedBy(sources, entry).filter((file) => pattern.test(file));
+      assertEquals(loaded("mod.ts", /\/services\//), []);
+      assertEquals(loaded("cluster/create_runtime.ts", /\/objects\/(service|owner|gateway)/), [
+        "cluster/services/objects/service.ts",
+      ]);
+      assertEquals(
+        loaded("cluster/client/data/open.ts", /\/engine\/|\/store\/server\/|_runtime/),
+        [],
+      );
+    },
+  );
 
   it("are reported when they form a runtime cycle or a large cycle", () => {
     const ring = (length: number, keyword: string) =>

@@ -1,7 +1,8 @@
 import { createHash } from "node:crypto";
 import process from "node:process";
 import type { ClusterMessage, ClusterResponse } from "socket.io-adapter";
-import { mayReconnect } from "../../cluster/client/internals.ts";
+import { mayReconnect } from "../../cluster/member/handles/client_internals.ts";
+import { HostResolver } from "../../cluster/member/handles/host_resolver.ts";
 import type { HostInternals } from "../../cluster/member/internals.ts";
 import { hasFeature } from "../../cluster/coordination/core/features.ts";
 import { type Logger, LogThrottle } from "../../kit/logger.ts";
@@ -9,7 +10,7 @@ import { pauseAtMost } from "../../kit/scheduling/clock_waits.ts";
 import { channelOf, enqueue } from "../../cluster/services/channels/api/channel.ts";
 import { MAX_NAME_LENGTH } from "../../cluster/services/channels/engine/limits.ts";
 import type { Channel, Subscription } from "../../cluster/services/channels/api/types.ts";
-import { type AdapterHost, HostResolver } from "../_host.ts";
+import type { AdapterHost } from "../_host.ts";
 import type { Engine } from "../../cluster/coordination/engine.ts";
 
 export const NOT_SENT = "Socket.IO could not send a packet to the other members";
@@ -30,7 +31,7 @@ export class Host {
   failure: Error | undefined;
   readonly #key: string;
   readonly #throttle = new LogThrottle(10_000);
-  readonly #resolver: HostResolver;
+  readonly #resolver: HostResolver<object>;
   #internals: HostInternals | undefined;
   #context: Pick<Engine, "clock" | "logger"> | undefined;
   #openNamespaces = 0;

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { CLEAR_TARGETS, type ClearTarget } from "../../cluster/member/operator/protocol.ts";
+import { CLEAR_TARGETS, type ClearTarget } from "../requests.ts";
 import type { Inventory } from "../../dashboard/core/inventory.ts";
 import { contentsOfKind } from "../../dashboard/core/inventory_words.ts";
 import { counted, size } from "../../dashboard/core/words.ts";

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { CLEAR_TARGETS } from "../../cluster/member/operator/protocol.ts";
+import { CLEAR_TARGETS } from "../requests.ts";
 import { shown } from "../../kit/pure/words.ts";
 import { Failure, type Outcome } from "../failure.ts";
 import { COMMANDS, OPTIONS, PROGRAM } from "../grammar.ts";

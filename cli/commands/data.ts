@@ -4,8 +4,8 @@
  * @module
  */
 import { inspect } from "node:util";
-import type { ObjectListing } from "../../cluster/member/monitoring/inventory/gather.ts";
 import type { EncodedEntry } from "../../cluster/member/operator/protocol.ts";
+import type { ObjectListing } from "../../cluster/services/objects/inventory.ts";
 import { MAX_LISTED } from "../../dashboard/core/inventory.ts";
 import { shown } from "../../kit/pure/words.ts";
 import { decodeValue } from "../../cluster/store/values.ts";

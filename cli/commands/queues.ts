@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { EncodedFailedTask, EncodedTask } from "../../cluster/member/operator/protocol.ts";
+import type { EncodedFailedTask, EncodedTask } from "../../cluster/services/queues/protocol.ts";
 import {
   bareNameOf,
   type BullmqQueueStatus,

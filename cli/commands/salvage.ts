@@ -42,7 +42,13 @@ export async function salvage(invocation: Invocation): Promise<Outcome> {
       );
     });
     const progress = { entries: 0, bytes: 0 };
-    const chunks = backups.backupOf(salvaged, Date.now(), (count) => progress.entries += count);
+    const { SERVICES } = await import("../../cluster/service_table.ts");
+    const chunks = backups.backupOf(
+      salvaged,
+      SERVICES,
+      Date.now(),
+      (count) => progress.entries += count,
+    );
     for await (const chunk of chunks) {
       progress.bytes += chunk.length;
       await writing(() => output.write(chunk));

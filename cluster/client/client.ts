@@ -5,13 +5,10 @@ import type { QueueOptions } from "../services/queues/caller/types.ts";
 import type { CallOptions } from "../../kit/calls.ts";
 import type { PartitionId } from "../coordination/placement/partition_id.ts";
 import type { RouteOptions } from "./call.ts";
-import type {
-  ClientExclusiveOptions,
-  ClientObjects,
-  ClientQueue,
-  ClientStore,
-  ClientStoreOptions,
-} from "./data/types.ts";
+import type { ClientStore, ClientStoreOptions } from "./data/types.ts";
+import type { ClientExclusiveOptions } from "../services/jobs/client/types.ts";
+import type { ClientObjects } from "../services/objects/client/types.ts";
+import type { ClientQueue } from "../services/queues/client/types.ts";
 import type { FetchOptions } from "./fetch.ts";
 import type { Quorum, QuorumOptions } from "./quorum.ts";
 import type { MemberCall, TimedOptions } from "./scope.ts";

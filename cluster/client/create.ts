@@ -9,11 +9,14 @@ import { Cache } from "./cache.ts";
 import { call } from "./call.ts";
 import type { ClusterClient, PendingClient } from "./client.ts";
 import type { ClientData } from "./data/open.ts";
-import type { ClientExclusiveOptions } from "./data/types.ts";
 import { etcdSource } from "./etcd_source.ts";
 import { routedFetch } from "./fetch.ts";
 import { HttpSource } from "./http_source.ts";
-import { defineClientInternals, defineConnector, mayReconnect } from "./internals.ts";
+import {
+  defineClientInternals,
+  defineConnector,
+  mayReconnect,
+} from "../member/handles/client_internals.ts";
 import { type ClientOptions, type Settings, settingsOf } from "./options.ts";
 import { quorum } from "./quorum.ts";
 import { type ClientContext, Scope, Scopes, type TimedOptions } from "./scope.ts";
@@ -190,7 +193,11 @@ export function clientOf(
     objects: (kind) => dataFor("use objects").objects(kind),
     queue: (name, options) => dataFor("use a queue").queue(name, options),
     channel: (name) => dataFor("use a channel").channel(name),
-    async exclusive<R>(name: string, work: (lock: Held) => R, options?: ClientExclusiveOptions) {
+    async exclusive<R>(
+      name: string,
+      work: (lock: Held) => R,
+      options?: Parameters<ClientData["exclusive"]>[2],
+    ) {
       return await dataFor("take a lock").exclusive(name, work, options) as Awaited<
         R
       >;

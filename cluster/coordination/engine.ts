@@ -73,8 +73,8 @@ export interface Engine extends
  */
 export interface Endpoint<T> {
   readonly name: string;
-  /** Runs in the engine. Each layer states the context that it needs, and `MemberRuntime` is all of them. */
-  readonly create: (context: never) => T;
+  /** It is never set, and carries the type. */
+  readonly type?: T;
   /**
    * Notifications return nothing, and streams an async iterable. All others return a {@link Returned}.
    * Requests and streams may fail with `overloaded` before they reach the engine. An essential request

@@ -66,7 +66,16 @@ export interface MemberContext extends Environment, Faults {
   readonly watchers: Pick<Watchers, "subscribe">;
   readonly leaderships: Pick<
     Leaderships,
-    "of" | "epochOf" | "has" | "currentEpochs" | "countOf" | "add" | "abandon" | "markUrgent"
+    | "of"
+    | "epochOf"
+    | "has"
+    | "currentEpochs"
+    | "countOf"
+    | "add"
+    | "abandon"
+    | "markUrgent"
+    | "prepareHandoff"
+    | "cancelHandoff"
   >;
   /** What members report about themselves. */
   readonly monitor: Pick<PeerMonitor, "reportOf" | "declareKind" | "raise" | "exits">;

@@ -6,9 +6,10 @@
 import { Hono as App } from "hono";
 import type { Hono } from "../../transport/http2.ts";
 import { mountStatus } from "../member/monitoring/status/monitor.ts";
+import { ADMIN_OPERATIONS } from "../member/operator/admin_operations.ts";
 import { type ApiOptions, limitsOf } from "./limits.ts";
 import type { MonitoringContext } from "../member/monitoring/monitoring_context.ts";
-import { ADMIN_OPERATIONS, handleAdminRequest } from "./admin.ts";
+import { handleAdminRequest } from "./admin.ts";
 import { notJoined, type Read, READS } from "./reads.ts";
 import { WatchStreams } from "./streams.ts";
 import { addNotFound } from "./not_found.ts";

@@ -10,7 +10,7 @@ import { Cluster } from "../cluster.ts";
 import { memory } from "../coordination/memory/memory.ts";
 import { queue } from "../services/messaging.ts";
 import { settled } from "./_harness.ts";
-import { ADMIN_OPERATIONS } from "./admin.ts";
+import { ADMIN_OPERATIONS } from "../member/operator/admin_operations.ts";
 import { READS } from "./reads.ts";
 
 const secret = "wonder";

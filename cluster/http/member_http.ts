@@ -4,6 +4,7 @@
  * @module
  */
 import { Hono as App } from "hono";
+import { OwnRegistry } from "../../metrics/_own_registry.ts";
 import type { Registry } from "../../metrics/registry.ts";
 import { type Hono, metricsRoutes } from "../../metrics/routes.ts";
 import type { ClusterAdmin } from "../member/cluster_access.ts";
@@ -11,7 +12,7 @@ import type { MemberRuntime } from "../member/member_runtime.ts";
 import { engineInternalsOf } from "../member/internals.ts";
 import type { ResolvedOptions } from "../member/resolved_options.ts";
 import { apiRoutes } from "./api.ts";
-import { clusterMetrics } from "../member/monitoring/metrics/cluster_metrics.ts";
+import { clusterMetrics, registerTables } from "../member/monitoring/metrics/cluster_metrics.ts";
 import { ClusterCounts } from "../member/monitoring/counts.ts";
 import { metricsJson } from "../member/monitoring/documents.ts";
 import type { ApiOptions } from "./limits.ts";
@@ -26,22 +27,34 @@ export class MemberHttp {
   #runtime: MemberRuntime | undefined;
 
   readonly counts: ClusterCounts;
-  /** Removes the metrics from the user's registry. Idempotent. */
-  readonly unregisterMetrics: () => void;
+  /** The part of `registry` that the services add when the member starts. */
+  readonly serviceMetrics: OwnRegistry = new OwnRegistry();
+  readonly #registrations: (() => void)[] = [];
 
   /** @throws {Error} When the user's registry has the name of a metric. It is then unchanged. */
   constructor(cluster: ClusterAdmin, options: ResolvedOptions) {
     const counts = this.counts = new ClusterCounts(cluster);
     this.#context = { cluster, options, counts, runtime: () => this.#runtime };
     const own = this.registry = clusterMetrics(this.#context);
-    this.unregisterMetrics = options.registry
-      ? own.registerIn(options.registry, "a cluster")
-      : () => {};
+    const share = (metrics: OwnRegistry): void => {
+      if (options.registry) {
+        this.#registrations.push(metrics.registerIn(options.registry, "a cluster"));
+      }
+    };
+    share(own);
     engineInternalsOf(cluster, "serve HTTP").onStart((runtime) => {
       this.#runtime = runtime;
+      const tables = runtime.services.flatMap(({ metrics }) => metrics?.(runtime) ?? []);
+      registerTables(this.serviceMetrics, own, tables);
+      this.serviceMetrics.registerIn(own, "a cluster");
+      share(this.serviceMetrics);
       runtime.watchers.subscribe(() => counts.changedMs = runtime.wallMs(), () => {});
     });
   }
+
+  /** Removes the metrics from the user's registry. Idempotent. */
+  readonly unregisterMetrics = (): void =>
+    this.#registrations.forEach((unregister) => unregister());
 
   /** See `Cluster.api()`. */
   api(options: ApiOptions): Hono {

@@ -4,8 +4,9 @@
  * @module
  */
 import type { Endpoint } from "../coordination/engine.ts";
+import type { Strategy } from "../coordination/strategy.ts";
+import type { Backups } from "./backup/backups.ts";
 import type { BackupOptions } from "./backup/types.ts";
-import type { MemberRuntime } from "./member_runtime.ts";
 
 type OnProgress = BackupOptions["onProgress"];
 type Settings = Pick<BackupOptions, "signal">;
@@ -24,11 +25,16 @@ export interface Admin {
 
 export const ADMIN: Endpoint<Admin> = {
   name: "admin",
-  create: ({ backups, strategy }: MemberRuntime) => ({
+  methods: { backup: "stream", restore: "request", cancelRestore: "request", recover: "request" },
+};
+
+export function adminOf(
+  { backups, strategy }: { readonly backups: Backups; readonly strategy: Strategy },
+): Admin {
+  return {
     backup: (onProgress, { signal }) => backups.chunks({ onProgress, signal }),
     restore: (read, onProgress, { signal }) => backups.load(read, { onProgress, signal }),
     cancelRestore: ({ signal }) => backups.cancelRestore(signal),
     recover: () => strategy.recover(),
-  }),
-  methods: { backup: "stream", restore: "request", cancelRestore: "request", recover: "request" },
-};
+  };
+}

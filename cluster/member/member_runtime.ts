@@ -8,7 +8,10 @@ import { StoppedError } from "../../kit/stopped_error.ts";
 import { Watchers } from "../../kit/watch.ts";
 import type { Command, Outcome } from "../coordination/core/commands.ts";
 import { NO_STATE, type State } from "../coordination/core/state.ts";
+import { StoreEndpoint, STORES } from "../store/caller/endpoint.ts";
+import { ADMIN, adminOf } from "./admin_endpoint.ts";
 import { Backups } from "./backup/backups.ts";
+import { StoredFormats } from "./backup/stored_formats.ts";
 import { LocalInventory } from "./monitoring/inventory/local.ts";
 import { ClientRelay } from "./relay/client_relay.ts";
 import { type ClusterHealth, failedHealth } from "./monitoring/health.ts";
@@ -33,7 +36,7 @@ import { StoreCaller } from "../store/caller/store_caller.ts";
 import { causeOfStall } from "../store/caller/failures.ts";
 import type { Transfer } from "../store/transfer.ts";
 import type { MemberRpc } from "../../transport/rpc/member_rpc.ts";
-import type { ResolvedOptions } from "./resolved_options.ts";
+import { hasApplicationData, type ResolvedOptions } from "./resolved_options.ts";
 import type { Strategy, StrategyOptions } from "../coordination/strategy.ts";
 import { isTopicRequest } from "./compat/topics.ts";
 import { Views } from "../coordination/view.ts";
@@ -45,8 +48,9 @@ import type { MemberEngine } from "./runtime_context.ts";
 import { Components } from "../coordination/components.ts";
 import { memberHealth } from "./monitoring/member_health.ts";
 import type { MemberRuntimeOptions } from "./runtime_options.ts";
-import { createMemberRpc, serveModules } from "./runtime_rpc.ts";
+import { createMemberRpc } from "./runtime_rpc.ts";
 import { RuntimeDriver } from "./runtime_driver.ts";
+import { implement, type Implementation, type Service, type ServiceContext } from "./service.ts";
 
 /** A running member. */
 export class MemberRuntime implements DataContext, MemberEngine {
@@ -55,6 +59,10 @@ export class MemberRuntime implements DataContext, MemberEngine {
   failure: string | undefined;
   readonly application: ApplicationThread | undefined;
   readonly components: Components = new Components();
+  readonly services: readonly Service[];
+  readonly host: ServiceContext["host"];
+  /** The implementation of each endpoint, by its name. */
+  readonly implementations: Map<string, Implementation>;
   readonly #endpoints = new Components();
   readonly driver: RuntimeDriver;
   readonly strategy: Strategy;
@@ -99,6 +107,18 @@ export class MemberRuntime implements DataContext, MemberEngine {
     this.calls = new Calls(this.fail);
     this.watchers = new Watchers((callback) => runStep(callback, this.fail));
     this.application = application;
+    const services = this.services = options.services;
+    this.host = {
+      running: () => this,
+      onStart: (listener) => listener(this),
+      partition: options.partition,
+      waiting: (promise) => promise,
+    };
+    this.implementations = new Map([
+      implement(ADMIN, () => adminOf(this)),
+      implement(STORES, (context) => new StoreEndpoint(context)),
+      ...services.flatMap(({ endpoints }) => endpoints),
+    ].map((one) => [one.endpoint.name, one]));
     const { logger, drainTimeoutMs } = options.options;
     this.observe = (act) => runStep(act, faults.monitoring);
     this.clock = clock;
@@ -170,8 +190,7 @@ export class MemberRuntime implements DataContext, MemberEngine {
       },
     });
     this.sender = createSender(this, this.soleReplicas);
-    const { hooks, provide } = this.options;
-    const hasOwnData = hooks.partitionAssigned !== undefined || provide !== undefined;
+    const hasOwnData = hasApplicationData(this.options);
     this.data = new DataPlane(this, {
       replicas: this.persistence.replicas,
       maxDataBytes: this.options.maxDataBytes,
@@ -186,16 +205,23 @@ export class MemberRuntime implements DataContext, MemberEngine {
       id: options.writer,
       causeOf: (partition) => causeOfStall(this, partition),
     });
-    this.backups = new Backups(this, this.options.secret !== undefined);
-    this.inventory = new LocalInventory(this);
-    this.clients = new ClientRelay(this, options.clients);
+    this.backups = new Backups(
+      this,
+      new StoredFormats(services),
+      this.options.secret !== undefined,
+    );
+    this.inventory = new LocalInventory(this, services);
+    this.clients = new ClientRelay(this, services, options.clients);
     this.rpc.respond(PAGE, (request) => this.sender.handle(request));
-    serveModules(this);
+    for (const service of services) service.servePeers?.(this);
     driver.healthStatus = this.health.status;
   }
 
   connect<T>(endpoint: Endpoint<T>): T {
-    return this.#endpoints.get(endpoint, () => endpoint.create(this as never));
+    return this.#endpoints.get(
+      endpoint,
+      () => this.implementations.get(endpoint.name)!.create(this) as T,
+    );
   }
 
   uniqueName(): string {

@@ -75,7 +75,7 @@ export function profileOf(
     metadata,
     replicas,
     minReplicas,
-    hasAppData: hooks.partitionAssigned !== undefined || provide !== undefined,
+    hasAppData: hasApplicationData({ hooks, provide }),
     durable,
     protocols: [1, maxProtocol],
   };
@@ -118,4 +118,11 @@ export function configOf(
     secret: secret !== undefined,
     acceptedSecrets: acceptedSecrets.length,
   });
+}
+
+/** Whether the application keeps data of its own in partitions, through hooks or a provider. */
+export function hasApplicationData(
+  { hooks, provide }: Pick<ResolvedOptions, "hooks" | "provide">,
+): boolean {
+  return hooks.partitionAssigned !== undefined || provide !== undefined;
 }

@@ -11,6 +11,7 @@ import type { ClientRelayOptions } from "./relay/client_relay.ts";
 import type { AssignmentCall } from "./handoff/assignments.ts";
 import type { ClusterEvent } from "./monitoring/event_map.ts";
 import type { ResolvedOptions } from "./resolved_options.ts";
+import type { Service } from "./service.ts";
 
 /** Options of `MemberRuntime`. */
 export interface MemberRuntimeOptions extends Environment {
@@ -45,6 +46,8 @@ export interface MemberRuntimeOptions extends Environment {
   /** Loads or deletes the application's data for a partition. */
   readonly applyAssignment: (partition: number, call: AssignmentCall) => unknown;
   readonly emit: (event: ClusterEvent) => void;
+  readonly services: readonly Service[];
+  readonly partition: (key: string) => number;
   readonly clients: ClientRelayOptions;
   readonly application: ApplicationThread | undefined;
 }

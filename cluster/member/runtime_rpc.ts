@@ -3,17 +3,11 @@
  *
  * @module
  */
-import { serveBullmq } from "../services/bullmq/engine/service.ts";
 import { hasFeature } from "../coordination/core/features.ts";
-import { JOBS } from "../services/jobs/engine/method.ts";
-import { serveQueues } from "../services/queues/engine/leader.ts";
-import type { StoreContext } from "../store/caller/member.ts";
-import type { DataContext } from "../store/partition_data.ts";
 import { MemberRpc } from "../../transport/rpc/member_rpc.ts";
 import { PAGE } from "./handoff/entries.ts";
 import type { RuntimeContext } from "./runtime_context.ts";
 import type { MemberRuntimeOptions } from "./runtime_options.ts";
-import { jobServiceOf } from "../services/jobs/engine/job_service.ts";
 
 /** Until all members support binary RPC, requests go through the strategy. */
 export function createMemberRpc(runtime: RuntimeContext, options: MemberRuntimeOptions): MemberRpc {
@@ -32,12 +26,4 @@ export function createMemberRpc(runtime: RuntimeContext, options: MemberRuntimeO
         ? undefined
         : runtime.strategy.request(addr, topic === PAGE.name ? question : { topic, question }),
   });
-}
-
-/** Serves jobs, queues and BullMQ, whose services are created on first use. */
-export function serveModules(context: StoreContext & DataContext): void {
-  // A partition's leader coordinates its locks and jobs, even if this process declares none.
-  context.rpc.respond(JOBS, async (request) => await jobServiceOf(context).handle(request));
-  serveQueues(context);
-  serveBullmq(context);
 }

@@ -22,10 +22,6 @@ export async function preloadNetworking(tls: ClientTlsOptions | undefined): Prom
       "cluster/member/monitoring/status/plans",
       () => import("../member/monitoring/status/plans.ts"),
     ),
-    loadModule(
-      "cluster/services/queues/caller/queue_calls",
-      () => import("../services/queues/caller/queue_calls.ts"),
-    ),
   ]);
   await connectorFor(tls);
 }

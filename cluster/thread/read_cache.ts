@@ -38,32 +38,31 @@ export interface CacheSource {
 
 export const CACHE_SOURCE: Endpoint<CacheSource> = {
   name: "cache source",
-  create(context: StoreContext) {
-    const { data, clock } = context;
-    const stores = new StoreEndpoint(context);
-    return {
-      read(store, partition, key, settings) {
-        const value = stores.readLocally(store, partition, key, {
-          awaitsPendingWrites: settings?.awaitsPendingWrites,
-        }, clock.now());
-        return value
-          ? [value.text, value.expiresAtMs]
-          : stores.read(store, partition, key, settings);
-      },
-      count(store, reads, hits, keys) {
-        const counters = data.stats.of(store);
-        counters.reads.count += reads;
-        counters.localReads += reads;
-        counters.hits += hits;
-        for (const [partition, key] of keys) {
-          data.replica(partition)?.entries.get(key);
-          data.evictor.noteRead(partition, key);
-        }
-      },
-    };
-  },
   methods: { read: "request", count: "notification" },
 };
+
+export function cacheSourceOf(context: StoreContext): CacheSource {
+  const { data, clock } = context;
+  const stores = new StoreEndpoint(context);
+  return {
+    read(store, partition, key, settings) {
+      const value = stores.readLocally(store, partition, key, {
+        awaitsPendingWrites: settings?.awaitsPendingWrites,
+      }, clock.now());
+      return value ? [value.text, value.expiresAtMs] : stores.read(store, partition, key, settings);
+    },
+    count(store, reads, hits, keys) {
+      const counters = data.stats.of(store);
+      counters.reads.count += reads;
+      counters.localReads += reads;
+      counters.hits += hits;
+      for (const [partition, key] of keys) {
+        data.replica(partition)?.entries.get(key);
+        data.evictor.noteRead(partition, key);
+      }
+    },
+  };
+}
 
 interface Cached extends ReadResult {
   readonly stripe: number;

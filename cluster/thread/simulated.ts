@@ -1,5 +1,4 @@
 import { backendOf, coordination } from "../coordination/coordination.ts";
-import type { Endpoint } from "../coordination/engine.ts";
 import { detached } from "../../kit/context.ts";
 import { microtask } from "../../kit/scheduling/microtask.ts";
 import type { EngineThread, ThreadOptions } from "./application/thread.ts";
@@ -15,7 +14,6 @@ export function simulateThread(
   const simulatedHost = backend.simulatedHost!(name);
   const { application, deliver } = simulatedHost.thread ??
     { application: simulatedHost, deliver: (_, act) => microtask(act) };
-  const endpoints = new Map<string, Endpoint<unknown>>();
   const host = new EngineHost({
     shared: new SharedMemory(shared.buffer),
     send(message) {
@@ -23,7 +21,6 @@ export function simulateThread(
       deliver("application", () => receive(copy));
     },
     defer: (act) => deliver("engine", act),
-    endpointOf: (name) => endpoints.get(name)!,
     join: (options) =>
       join({
         ...options,
@@ -37,7 +34,6 @@ export function simulateThread(
     environment: application,
     simulatedHost,
     inner: () => host.cluster,
-    register: (endpoint) => endpoints.set(endpoint.name, endpoint),
     send(batch) {
       const copy = structuredClone(batch);
       deliver("engine", () => detached(() => host.bridge.receive(copy)));

@@ -5,7 +5,10 @@
  *
  * @module
  */
-import { clientInternalsOf, defineClientInternals } from "../../cluster/client/internals.ts";
+import {
+  clientInternalsOf,
+  defineClientInternals,
+} from "../../cluster/member/handles/client_internals.ts";
 import type { ClusterClient } from "../../cluster/client/mod.ts";
 import type { StoreOptions } from "../../cluster/store/types.ts";
 import type { Transport } from "../../transport/transport.ts";

@@ -71,3 +71,17 @@ export function assertSendable(headers: Headers): boolean {
   }
   return needsCare;
 }
+
+/** Flattens headers for the wire. */
+export function listOf(headers: Headers): readonly string[] {
+  const list: string[] = [];
+  for (const [name, value] of headers) list.push(name, value);
+  return list;
+}
+
+/** Reads what {@link listOf} wrote. */
+export function headersOf(list: readonly string[]): [string, string][] {
+  const headers: [string, string][] = [];
+  for (let at = 0; at + 1 < list.length; at += 2) headers.push([list[at]!, list[at + 1]!]);
+  return headers;
+}

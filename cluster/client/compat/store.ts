@@ -1,4 +1,5 @@
 import { abortable } from "@std/async";
+import type { UnorderedOptions } from "../../member/client_service.ts";
 import { MAX_LENGTH, pack, READERS, unpack } from "../../member/relay/protocol.ts";
 import type { ClientPage, StoreMethod } from "../../member/compat/client_requests.ts";
 import { encodeStored } from "../../store/values.ts";
@@ -13,8 +14,8 @@ import {
 } from "../../store/caller/arguments.ts";
 import type { ScanPosition } from "../../store/core/operation.ts";
 import type { PrefixOptions, ReadOptions, WriteOptions } from "../../store/types.ts";
-import type { Repeat } from "../../client/data/requests.ts";
-import type { Session, UnorderedOptions } from "../../client/data/session.ts";
+import type { Repeat } from "../../member/relay/requests.ts";
+import type { Session } from "../../client/data/session.ts";
 import type { ClientStore, ClientStoreOptions } from "../../client/data/types.ts";
 
 const ACTION = "use a store";

@@ -4,6 +4,9 @@
  *
  * @module
  */
+import { RELEASE } from "../../../kit/release.ts";
+import { StoppedError } from "../../../kit/stopped_error.ts";
+import type { ClientLink, ServiceClient } from "../../member/client_service.ts";
 import { MAX_STALLED, type Routing } from "../../member/relay/protocol.ts";
 import { hasFeature, levelFor } from "../../coordination/core/features.ts";
 import { NO_STATE, type State } from "../../coordination/core/state.ts";
@@ -17,11 +20,10 @@ import { LogThrottle } from "../../../kit/logger.ts";
 import { Watchers } from "../../../kit/watch.ts";
 import { StoreCaller } from "../../store/caller/store_caller.ts";
 import type { Cause } from "../../store/caller/failures.ts";
-import type { RequestContext } from "../../store/caller/member.ts";
 import { type Operation, REFUSED, type Result } from "../../store/core/operation.ts";
 import { StoreStats } from "../../store/stats.ts";
 import type { Callback } from "../../../transport/rpc/method.ts";
-import { mayReconnect } from "../internals.ts";
+import { mayReconnect } from "../../member/handles/client_internals.ts";
 import type { ClientContext } from "../scope.ts";
 import type { ClientEnvironment } from "./environment.ts";
 import type { Link } from "./link.ts";
@@ -35,7 +37,7 @@ const REPORT_INTERVAL_MS = 1_000;
 const UNEXPLAINED: Cause = ["timeout", "no response came. Check the members' load and connections"];
 
 /** What the handles of a client run on. */
-export class ClientCaller implements Caller, RequestContext {
+export class ClientCaller implements ServiceClient<never> {
   readonly clock: Caller["clock"];
   readonly wallMs: Caller["wallMs"];
   readonly random: Caller["random"];
@@ -46,8 +48,13 @@ export class ClientCaller implements Caller, RequestContext {
   readonly calls: Calls = new Calls();
   readonly watchers: Watchers = new Watchers();
   /** The remote endpoints, by name. */
-  readonly endpoints: Map<string, unknown> = new Map();
+  readonly #endpoints = new Map<string, unknown>();
+  readonly drains: Set<() => unknown> = new Set();
+  readonly environment: ClientEnvironment;
+  readonly host: ServiceClient<never>["host"];
+  readonly timeoutMs: number;
   readonly session: Session;
+  readonly leases: Session;
   readonly order: ClientOrder;
   readonly policies: DeclaredPolicies;
   readonly requests: StoreCaller;
@@ -69,6 +76,22 @@ export class ClientCaller implements Caller, RequestContext {
     this.defer = environment.defer;
     this.logger = environment.logger;
     this.pacer = environment.pacer;
+    this.environment = environment;
+    this.timeoutMs = context.settings.timeoutMs;
+    this.host = {
+      release: RELEASE,
+      waiting: environment.waiting,
+      onStart: (listener) => listener(this),
+      part: (name, make) => this.components.get({ name }, () => make(this.host)),
+      partition: (key) => this.partition(key),
+      running: (action) => {
+        if (this.requests.isClosed) throw new StoppedError(action);
+        return this;
+      },
+    };
+    this.leases = new Session(context, environment, {
+      restore: (link) => this.policies.restore(link),
+    });
     this.session = new Session(context, environment, {
       detectsFreezes: true,
       restore: (link) => this.policies.restore(link),
@@ -116,7 +139,25 @@ export class ClientCaller implements Caller, RequestContext {
   }
 
   connect<T>({ name }: Endpoint<T>): T {
-    return this.endpoints.get(name) as T;
+    return this.#endpoints.get(name) as T;
+  }
+
+  provide<T>({ name }: Endpoint<T>, remote: Partial<NoInfer<T>>): void {
+    this.#endpoints.set(name, remote);
+  }
+
+  openSession(
+    restore: (link: ClientLink) => Promise<void>,
+    staysConnected: () => boolean,
+  ): Session {
+    const options = { restore, restoresFirst: true, staysConnected, follow: () => ({}) };
+    return new Session(this.session.context, this.environment, options);
+  }
+
+  leaderAddrOf(partition: number): string | undefined {
+    const { cache, source } = this.session.context;
+    source.touch?.();
+    return cache.view.partitions[partition]?.leader?.addr;
   }
 
   close(): void {
@@ -124,6 +165,7 @@ export class ClientCaller implements Caller, RequestContext {
     this.requests.close();
     this.watchers.end();
     this.session.close();
+    this.leases.close();
   }
 
   #route(partition: number, operation: Operation, callback: Callback<Result>): void {

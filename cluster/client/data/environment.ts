@@ -1,9 +1,9 @@
-import type { MemberContext } from "../../coordination/member_context.ts";
 import { systemClockOf } from "../../../kit/clock.ts";
 import { defaultLogger, harmless, SILENT } from "../../../kit/logger.ts";
 import { REAL_TIMERS } from "../../../kit/real_timers.ts";
 import { nextTurn } from "../../../kit/scheduling/next_turn.ts";
 import { Pacer } from "../../../kit/scheduling/pacer.ts";
+import type { ServiceEnvironment } from "../../member/client_service.ts";
 import type { Settings } from "../options.ts";
 import { type Dialer, dialerOf } from "./dialer.ts";
 
@@ -11,11 +11,8 @@ import { type Dialer, dialerOf } from "./dialer.ts";
 const realWallMs = Date.now;
 
 /** All that a client takes from its process and network. A simulation replaces it. */
-export interface ClientEnvironment
-  extends Pick<MemberContext, "clock" | "wallMs" | "random" | "defer" | "logger" | "pacer"> {
+export interface ClientEnvironment extends ServiceEnvironment {
   readonly dial: Dialer;
-  /** Lets virtual time pass while a promise is pending. */
-  readonly waiting: <T>(promise: Promise<T>) => Promise<T>;
 }
 
 export function environmentOf(settings: Settings): ClientEnvironment {

@@ -8,7 +8,7 @@ import { channel, queue } from "../../services/messaging.ts";
 import { assertRefused, clusterOf, MIB, range, usageOf } from "../../store/_harness.ts";
 import { runtimeOf } from "../../store/wal/_harness.ts";
 import { virtualClient } from "../../../sim/cluster/clients/virtual_client.ts";
-import { clientInternalsOf } from "../internals.ts";
+import { clientInternalsOf } from "../../member/handles/client_internals.ts";
 
 const secret = "correct horse battery staple";
 const linkOf = (client) => clientInternalsOf(client, "test").running("test").session.link;

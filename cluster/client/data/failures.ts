@@ -3,11 +3,9 @@
  *
  * @module
  */
-import { type ClientResponse, REFUSALS } from "../../member/relay/protocol.ts";
 import { rootMessageOf } from "../../member/routing/retry.ts";
 import { ClusterError } from "../../coordination/errors.ts";
 import { listed } from "../../../kit/pure/words.ts";
-import { decodeError } from "../../member/relay/errors.ts";
 import { NotServedError } from "../../../transport/protocols/protocols.ts";
 import { SecretError } from "../../../transport/rpc/secret.ts";
 
@@ -16,13 +14,6 @@ export interface Failure {
   readonly reason: string;
   readonly why: string;
 }
-
-const REASONS = {
-  noSecret: "otherSecret",
-  closing: "unreachable",
-  noMajority: "noMajority",
-  noObjects: "unknownKind",
-} as const;
 
 export function failureOf(error: unknown): Failure {
   if (error instanceof ClusterError) return { reason: error.reason, why: error.message };
@@ -50,28 +41,6 @@ export function errorOf(
   return new ClusterError(reason, `Cannot finish the call to the cluster, ${done}: ${why}`, {
     outcome: mayHaveRun ? "unknown" : "not-done",
   });
-}
-
-export function refusalOf(why: keyof typeof REFUSALS): ClusterError {
-  return new ClusterError(REASONS[why], REFUSALS[why]);
-}
-
-/** @param mayHaveRun Whether an earlier attempt of the call may have taken effect. */
-export function thrownBy(
-  response: ClientResponse & { readonly type: "threw" },
-  mayHaveRun: boolean,
-): Error {
-  const { outcome } = response;
-  const error = decodeError(response);
-  return outcome ? Object.assign(error, { outcome: mayHaveRun ? "unknown" : outcome }) : error;
-}
-
-/** @throws {Error} The member's refusal, or what it threw. */
-export function valueOf(response: ClientResponse): string {
-  if (response.type === "refused") throw refusalOf(response.why);
-  if (response.type === "interrupted") throw refusalOf("closing");
-  if (response.type === "threw") throw thrownBy(response, false);
-  return response.value;
 }
 
 /** Given the failures at all addresses, returns the reason that no retry can overcome, if any. */

@@ -16,7 +16,7 @@ import type { Result } from "../../store/core/operation.ts";
 import { Connection } from "../../../transport/rpc/connection.ts";
 import type { Callback, Method } from "../../../transport/rpc/method.ts";
 import type { Conn } from "../../../transport/transport.ts";
-import type { SafeRequest, UnorderedRequest } from "./requests.ts";
+import type { SafeRequest, UnorderedRequest } from "../../member/relay/requests.ts";
 
 const PING_INTERVAL_MS = 1_000;
 /** Counted in intervals, so that a pause of this process is not held against the member. */

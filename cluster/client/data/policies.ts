@@ -2,10 +2,12 @@ import { abortable } from "@std/async";
 import type { QueuePolicy } from "../../coordination/core/state.ts";
 import { ClusterError } from "../../coordination/errors.ts";
 import { trimOldest } from "../../../kit/pure/trim_oldest.ts";
+import type { ClientLink } from "../../member/client_service.ts";
+import { valueOf } from "../../member/relay/responses.ts";
 import type { CallSettings } from "../../store/caller/call.ts";
 import type { DeclaredPolicy } from "../../store/caller/policy.ts";
 import type { Operation } from "../../store/core/operation.ts";
-import { valueOf } from "./failures.ts";
+import type { QueueCallRequest } from "../../services/queues/protocol.ts";
 import type { Link } from "./link.ts";
 import type { ClientOrder } from "../../member/relay/order.ts";
 import type { Session } from "./session.ts";
@@ -35,7 +37,7 @@ function throwNotSent(cause: unknown): never {
 
 /** The policies that a client has declared. It commits each once, and after a failure with the next call. */
 export class DeclaredPolicies {
-  readonly #session: Pick<Session, "request" | "link">;
+  readonly #session: Pick<Session<QueueCallRequest>, "request" | "link">;
   readonly #order: ClientOrder;
   readonly #declared = new Map<string, Declared>();
   readonly #restored = new WeakMap<Link, Promise<unknown>>();
@@ -44,7 +46,7 @@ export class DeclaredPolicies {
   /** The link on which the policies of all stores have been sent. */
   #storesLink: Link | undefined;
 
-  constructor(session: Pick<Session, "request" | "link">, order: ClientOrder) {
+  constructor(session: Pick<Session<QueueCallRequest>, "request" | "link">, order: ClientOrder) {
     this.#session = session;
     this.#order = order;
   }
@@ -103,7 +105,7 @@ export class DeclaredPolicies {
     const known = this.#restored.get(link);
     if (known !== undefined) return known;
     const restored = Promise.all(
-      [...this.#declared].map(([queue, one]) => this.#restoreOne(link, queue, one)),
+      [...this.#declared].map(([queue, one]) => this.#restoreOne(link as ClientLink, queue, one)),
     );
     this.#restored.set(link, restored);
     restored.then(() => this.#complete.add(link), () => this.#restored.delete(link));
@@ -124,7 +126,11 @@ export class DeclaredPolicies {
       });
   }
 
-  async #restoreOne(link: Link, queue: string, declared: Declared): Promise<void> {
+  async #restoreOne(
+    link: ClientLink<QueueCallRequest>,
+    queue: string,
+    declared: Declared,
+  ): Promise<void> {
     const { clusterId } = link;
     if (clusterId === "" || (declared.clusterId ?? clusterId) === clusterId) return;
     const call = { method: "configureIfAbsent", policy: declared.policy } as const;

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { refusalOf } from "../../member/relay/responses.ts";
 import { backoffMs } from "../../member/routing/retry.ts";
 import { detached } from "../../../kit/context.ts";
 import { shown } from "../../../kit/pure/words.ts";
@@ -10,7 +11,7 @@ import { pauseAtMost, within } from "../../../kit/scheduling/clock_waits.ts";
 import { staggerMs } from "../endpoints.ts";
 import type { Attempt } from "../scope.ts";
 import type { Dialer } from "./dialer.ts";
-import { type Failure, failureOf, permanentReasonOf, refusalOf } from "./failures.ts";
+import { type Failure, failureOf, permanentReasonOf } from "./failures.ts";
 import { Link, type LinkOptions } from "./link.ts";
 
 /** A request's destination is dialled at most this often. */

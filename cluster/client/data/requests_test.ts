@@ -6,7 +6,7 @@ import { needs } from "../../../tests/_needs.ts";
 import { Program } from "../../../tests/support/program.ts";
 import { CommandOrder } from "../../services/queues/client/command_order.ts";
 import { SingleSends } from "../../member/relay/order.ts";
-import { repeatOf } from "./requests.ts";
+import { repeatOf } from "../../member/relay/requests.ts";
 
 const failure = (outcome) => Object.assign(new Error("failed"), { outcome });
 
@@ -15,7 +15,9 @@ describe("a client's requests", () => {
     skip: globalThis.Deno ? needs("run", "read", "env").skip : "needs Deno's type checker",
     timeout: 300_000,
   }, async () => {
-    const file = fileURLToPath(new URL("./testdata/refused_requests.ts", import.meta.url));
+    const file = fileURLToPath(
+      new URL("../../client/data/testdata/refused_requests.ts", import.meta.url),
+    );
     const { code, output } = await new Program([Deno.execPath(), "check", file], {
       timeoutMs: 280_000,
     }).ended;

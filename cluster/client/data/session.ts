@@ -1,56 +1,46 @@
-import type { ClientRequest, ClientResponse } from "../../member/relay/protocol.ts";
+import type {
+  ClientSession,
+  RequestOptions,
+  UnorderedOptions,
+} from "../../member/client_service.ts";
+import type {
+  ClientRequest,
+  ClientResponse,
+  Served,
+  ServiceRequest,
+} from "../../member/relay/protocol.ts";
+import { refusalOf, thrownBy } from "../../member/relay/responses.ts";
 import { backoffMs } from "../../member/routing/retry.ts";
 import type { Clock } from "../../../kit/clock.ts";
 import { pause, pauseAtMost } from "../../../kit/scheduling/clock_waits.ts";
 import { type ClientContext, Scope, type TimedOptions } from "../scope.ts";
 import type { Cause } from "../../store/caller/failures.ts";
 import type { ClientEnvironment } from "./environment.ts";
-import {
-  describe,
-  errorOf,
-  type Failure,
-  failureOf,
-  outageReasonOf,
-  refusalOf,
-  thrownBy,
-} from "./failures.ts";
+import { describe, errorOf, type Failure, failureOf, outageReasonOf } from "./failures.ts";
 import type { Link } from "./link.ts";
 import { Reconnector, type ReconnectorOptions } from "./reconnector.ts";
-import { type Repeat, repeatOf, type SafeRequest, type UnorderedRequest } from "./requests.ts";
+import {
+  hasRule,
+  type Repeat,
+  repeatOf,
+  type SafeRequest,
+  type UnorderedRequest,
+} from "../../member/relay/requests.ts";
 
 const DRAIN_TIMEOUT_MS = 2_000;
 const DRAIN_INTERVAL_MS = 1;
-
-/** A response to a request that was executed. */
-export type Served = ClientResponse & { readonly type: "result" | "conflict" | "late" };
-
-/** Options of {@link Session.request}. */
-export interface RequestOptions extends Pick<TimedOptions, "timeoutMs"> {
-  readonly signal?: AbortSignal | undefined;
-  /** Keeps it from being sent again after it may have been executed, even if its kind allows that. */
-  readonly isSentOnce?: boolean;
-  /** The address of the member that the request is for. It goes there directly once that is connected. */
-  readonly destination?: string | undefined;
-  /** Gets the stream on which the request was executed. */
-  readonly served?: (link: Link) => void;
-}
-
-/** Options of {@link Session.requestUnordered}. */
-export interface UnorderedOptions extends Pick<RequestOptions, "signal"> {
-  readonly repeat?: Repeat;
-}
 
 /** Options of {@link Session}. */
 export interface SessionOptions
   extends Partial<Pick<ReconnectorOptions, "follow" | "onStatus" | "restore" | "staysConnected">> {
   /** Whether a call after a freeze first waits for a probe. Renewals of leases cannot afford that. */
   readonly detectsFreezes?: boolean;
-  /** Whether all requests wait for `restore`. Otherwise only those of queues and workers do. */
+  /** Whether all requests wait for `restore`. Otherwise only those that need policies do. */
   readonly restoresFirst?: boolean;
 }
 
 /** Sends requests to one member, and changes to another when that one cannot serve them. */
-export class Session {
+export class Session<Request extends ServiceRequest = never> implements ClientSession<Request> {
   readonly context: ClientContext;
   readonly #clock: Clock;
   readonly #random: () => number;
@@ -112,21 +102,22 @@ export class Session {
     this.#reconnector.suspect(link);
   }
 
-  /** @throws {ClusterError} With the causes at all addresses; or what the member threw. */
-  request(request: SafeRequest, options: RequestOptions = {}): Promise<Served> {
+  request(
+    request: SafeRequest<Request | ClientRequest>,
+    options: RequestOptions = {},
+  ): Promise<Served> {
     return this.#send(request, options.isSentOnce ? undefined : repeatOf(request), options);
   }
 
-  /** As {@link request}, below protocol level 7. Only there does the caller say whether it may be repeated. */
   requestUnordered(
-    request: UnorderedRequest,
+    request: UnorderedRequest<Request | ClientRequest>,
     options: UnorderedOptions,
   ): Promise<Served> {
     return this.#send(request, options.repeat, options);
   }
 
   async #send(
-    request: SafeRequest | UnorderedRequest,
+    request: ServiceRequest,
     repeat: Repeat,
     options: RequestOptions,
   ): Promise<Served> {
@@ -138,14 +129,14 @@ export class Session {
       destination: this.context.settings.discover ? options.destination : undefined,
     };
     const isMovable = repeat === "read" || repeat === "deduplicated";
-    const restore = this.#options.restoresFirst || needsPolicies(request)
+    const restore = this.#options.restoresFirst || hasRule(request, "needsPolicies")
       ? this.#options.restore
       : undefined;
     let mayHaveRun = false;
-    // A call for a lock that fails releases its ticket, and its work has not run.
-    const mayLast = repeat !== "read" && request.type !== "lock";
+    const isDrained = !hasRule(request, "undrained");
+    const mayLast = repeat !== "read" && !hasRule(request, "isUndone");
     const failure = (reason: string) => errorOf(reason, failures, mayHaveRun && mayLast);
-    if (isDrained(request)) this.#undrained++;
+    if (isDrained) this.#undrained++;
     try {
       for (let rounds = 0;;) {
         const link = await scope.run((attempt) => reconnector.link(caller, attempt)).catch(
@@ -167,7 +158,7 @@ export class Session {
           if (restore) await scope.run(() => restore(link));
           response = await scope.run(() => {
             mayHaveRun = true;
-            return link.request(request, isMovable);
+            return link.request(request as SafeRequest, isMovable);
           });
         } catch (error) {
           if (scope.ended === "stopped") throw error;
@@ -204,7 +195,7 @@ export class Session {
         }
       }
     } finally {
-      if (isDrained(request)) this.#undrained--;
+      if (isDrained) this.#undrained--;
       scope.dispose();
     }
   }
@@ -220,14 +211,4 @@ export class Session {
   close(): void {
     this.#reconnector.close();
   }
-}
-
-function needsPolicies({ type }: ClientRequest): boolean {
-  return type === "queue" || type === "addTask" || type === "worker";
-}
-
-/** A task's result may take any time. Reads count, as an `update` begins with one. */
-function isDrained(request: ClientRequest): boolean {
-  if (request.type === "ready") return false;
-  return request.type !== "queue" || request.call.method !== "result";
 }

@@ -3,6 +3,7 @@ import { backendOf } from "../../coordination/coordination.ts";
 import { ClusterError } from "../../coordination/errors.ts";
 import { StoppedError } from "../../../kit/stopped_error.ts";
 import type { Transport } from "../../../transport/transport.ts";
+import type { StoredFormats } from "./stored_formats.ts";
 import { BACKUP_PROTOCOL } from "./protocol.ts";
 import { type BackupCommands, serveCommand } from "./serve.ts";
 import type { StoreContext } from "../../store/caller/member.ts";
@@ -21,12 +22,12 @@ export class Backups implements BackupCommands {
   readonly #context: StoreContext;
   readonly #leaders: LeaderService;
 
-  constructor(context: StoreContext, hasSecret: boolean) {
+  constructor(context: StoreContext, formats: StoredFormats, hasSecret: boolean) {
     this.#hasSecret = hasSecret;
     this.transport = context.protocols.transport(BACKUP_PROTOCOL);
     this.transport.serve({ packet: () => {}, connection: (conn) => serveCommand(conn, this) });
     this.#context = context;
-    this.#leaders = new LeaderService(context);
+    this.#leaders = new LeaderService(context, formats);
   }
 
   get healthReasons(): readonly string[] {

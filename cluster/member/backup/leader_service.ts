@@ -18,7 +18,7 @@ import type { Table } from "../../store/table/table.ts";
 import { jsonMethod } from "../../../transport/rpc/method.ts";
 import { BATCH_BYTES } from "./batches.ts";
 import type { BackupEntry } from "./format.ts";
-import { isJob, isUserData, mergedJob } from "./keys.ts";
+import type { StoredFormats } from "./stored_formats.ts";
 import { EMPTY_PAGE, PAGE_BYTES, type PageContent, pagesOf } from "./pages.ts";
 
 /** After a failure the snapshot starts again, with page 0. */
@@ -64,11 +64,13 @@ interface Snapshot {
 
 /** One member's side of both. */
 export class LeaderService {
+  readonly formats: StoredFormats;
   readonly #context: StoreContext;
   readonly #snapshots = new Map<string, Snapshot>();
   #isClosed = false;
 
-  constructor(context: StoreContext) {
+  constructor(context: StoreContext, formats: StoredFormats) {
+    this.formats = formats;
     this.#context = context;
     context.rpc.respond(BACKUP, (request) => this.#handle(request));
     context.rpc.respond(APPLIED, async (version) => {
@@ -135,8 +137,8 @@ export class LeaderService {
     if (request.type !== "load" || request.entries.length !== 1) return false;
     const { partition, restore, entries } = request;
     const [key, text] = entries[0]!;
-    // The target may have its own state of a job.
-    if (text.length <= BATCH_BYTES || isJob(key)) return false;
+    // The target may have its own value of an entry that is merged.
+    if (text.length <= BATCH_BYTES || this.formats.mergeOf(key)) return false;
     const probe = { restore, entries: [], probe: key };
     return await this.call("load", partition, probe, signal) === "loaded";
   }
@@ -159,15 +161,13 @@ export class LeaderService {
       case "read":
         return this.#read(leader, request.after);
       case "hasData":
-        return leader.replica.entries.tables.values().some(hasUserData);
+        return !userTablesOf(leader, this.formats).next().done;
       case "occupied": {
         const { stores = [] } = this.#context.state;
         const caches = new Set(
           stores.flatMap(({ name, evict }) => evict ? storeNamespace(name) : []),
         );
-        return leader.replica.entries.tables.values().filter(hasUserData).map(({ prefix }) =>
-          prefix
-        )
+        return userTablesOf(leader, this.formats).map(({ prefix }) => prefix)
           .filter((namespace) => !caches.has(namespace)).take(MAX_NAMESPACES).toArray();
       }
       case "load":
@@ -179,12 +179,13 @@ export class LeaderService {
         return await append(
           leader,
           request.entries.map((entry) => {
-            const own = isJob(entry[0]) ? leader.get(entry[0]) : undefined;
-            return own === undefined ? entry : [entry[0], mergedJob(entry[1], own)];
+            const merge = this.formats.mergeOf(entry[0]);
+            const own = merge && leader.get(entry[0]);
+            return own === undefined ? entry : [entry[0], merge!(entry[1], own)];
           }),
         );
       case "clear": {
-        const deletions = deletionsOf(leader);
+        const deletions = deletionsOf(leader, this.formats);
         return deletions.length === 0 || (await append(leader, deletions) && false);
       }
     }
@@ -201,7 +202,13 @@ export class LeaderService {
       this.#endSnapshot(id);
       if (this.#snapshots.size >= MAX_SNAPSHOTS) return null;
       const view = leader.replica.entries.openView();
-      snapshot = { leader, view, pages: pagesOf(view), index: -1, cancelTimeout() {} };
+      snapshot = {
+        leader,
+        view,
+        pages: pagesOf(view, this.formats),
+        index: -1,
+        cancelTimeout() {},
+      };
       this.#snapshots.set(id = requests.uniqueName(), snapshot);
     }
     const page = { ...snapshot.pages.next().value!, snapshot: id, index: ++snapshot.index };
@@ -227,12 +234,16 @@ async function append(
   return outcome === true ? "done" : outcome === "full" ? outcome : null;
 }
 
-function hasUserData({ prefix, size }: Table): boolean {
-  return size > 0 && isUserData(prefix);
+function userTablesOf(
+  { replica }: PartitionLeader,
+  formats: StoredFormats,
+): IteratorObject<Table, undefined> {
+  return replica.entries.tables.values()
+    .filter(({ prefix, size }) => size > 0 && formats.userDataIn(prefix) !== undefined);
 }
 
 /** A page of what a restore has loaded. */
-function deletionsOf({ replica: { entries } }: PartitionLeader): readonly Write[] {
-  const table = entries.tables.values().find(hasUserData);
+function deletionsOf(leader: PartitionLeader, formats: StoredFormats): readonly Write[] {
+  const table = userTablesOf(leader, formats).next().value;
   return table?.scan(0, PAGE_BYTES).slots.map((slot) => [table.keyAt(slot), null]) ?? [];
 }

@@ -2,7 +2,7 @@ import { Buffer } from "node:buffer";
 import type { PointInTime } from "../../store/core/point_in_time.ts";
 import { batchesOf } from "./batches.ts";
 import { type BackupEntry, encodeFrameInSteps } from "./format.ts";
-import { placementKeyOf, portable, tokenOf } from "./keys.ts";
+import type { StoredFormats } from "./stored_formats.ts";
 
 /** A part of a partition's snapshot. */
 export interface PageContent {
@@ -22,20 +22,28 @@ export const EMPTY_PAGE: PageContent = { isLast: false, frame: "", entries: 0, t
  * Yields the pages of a view. A large entry takes many, at first empty ones while it is compressed:
  * a leader that did this in one turn would lose its lease, and the partition would start again.
  */
-export function* pagesOf(view: PointInTime): Generator<PageContent, undefined> {
+export function* pagesOf(
+  view: PointInTime,
+  formats: StoredFormats,
+): Generator<PageContent, undefined> {
   for (;;) {
     const batches = batchesOf(view.next(PAGE_BYTES) as BackupEntry[]);
     const last = batches.pop() ?? [];
-    for (const batch of batches) yield* pagesOfBatch(batch, false);
+    for (const batch of batches) yield* pagesOfBatch(batch, false, formats);
     const { isDone } = view;
-    yield* pagesOfBatch(last, isDone);
+    yield* pagesOfBatch(last, isDone, formats);
     if (isDone) return;
   }
 }
 
-function* pagesOfBatch(batch: readonly BackupEntry[], isLast: boolean): Generator<PageContent> {
-  const token = batch.reduce((token, entry) => Math.max(token, tokenOf(entry)), 0);
-  const content = batch.filter(([key]) => placementKeyOf(key) !== undefined).map(portable);
+function* pagesOfBatch(
+  batch: readonly BackupEntry[],
+  isLast: boolean,
+  formats: StoredFormats,
+): Generator<PageContent> {
+  const token = batch.reduce((token, entry) => Math.max(token, formats.tokenOf(entry)), 0);
+  const content = batch.filter(([key]) => formats.placementKeyOf(key) !== undefined)
+    .map((entry) => formats.portable(entry));
   if (content.length === 0) return yield { ...EMPTY_PAGE, isLast, token };
   const steps = encodeFrameInSteps({ type: "entries", content });
   let step = steps.next();

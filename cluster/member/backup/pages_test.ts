@@ -7,6 +7,8 @@ import { groupOf } from "../../store/core/keys.ts";
 import { Replica } from "../../store/core/replica.ts";
 import { Usage } from "../../store/core/usage.ts";
 import { pagesOf } from "./pages.ts";
+import { StoredFormats } from "./stored_formats.ts";
+import { SERVICES } from "../../service_table.ts";
 
 describe("the pages of a backup", () => {
   it("give each large entry of a bucket its own frame, in pieces that release 0.5.0 can join", () => {
@@ -15,7 +17,7 @@ describe("the pages of a backup", () => {
     const large = `${'"'.repeat(2 ** 20 - 1)}😀${"汉".repeat(500_000)}`;
     const all = [["s\0a", large], ["s\0b\ud800", large, 5], ["s\0c", "1"]];
     for (const [key, text, expiresAtMs] of all) entries.apply(key, text, 1, expiresAtMs);
-    const pages = [...pagesOf(entries.openView())];
+    const pages = [...pagesOf(entries.openView(), new StoredFormats(SERVICES))];
     assertEquals(pages.findIndex(({ isLast }) => isLast), pages.length - 1);
     let bytes = Buffer.concat(
       pages.filter(({ entries }) => entries > 0).map(({ frame }) => Buffer.from(frame, "base64")),
@@ -36,7 +38,7 @@ describe("the pages of a backup", () => {
     for (const token of [3, 9, 5]) {
       entries.apply(`${groupOf("jobs")}job ${token}`, `{"token":${token}}`, 1);
     }
-    const pages = [...pagesOf(entries.openView())];
+    const pages = [...pagesOf(entries.openView(), new StoredFormats(SERVICES))];
     assertEquals([Math.max(...pages.map(({ token }) => token)), pages.at(-1).isLast], [9, true]);
   });
 });

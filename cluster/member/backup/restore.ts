@@ -27,7 +27,7 @@ import {
   type ReadChunk,
 } from "./format.ts";
 import { gunzipIfNeeded } from "./gzip.ts";
-import { describeNamespace, isJob, placementKeyOf } from "./keys.ts";
+import type { StoredFormats } from "./stored_formats.ts";
 import type { LeaderService } from "./leader_service.ts";
 import type { BackupOptions } from "./types.ts";
 
@@ -36,7 +36,7 @@ const CONCURRENT_PARTITIONS = 16;
 const RENEWAL_MS = 50;
 
 interface Held {
-  readonly jobs: BackupEntry[];
+  readonly merged: BackupEntry[];
   readonly settings: BackupEntry[];
   queues: readonly QueueRecord[];
   token: number;
@@ -85,9 +85,9 @@ export class Restore {
       let entries = 0;
       const progress = (count: number) =>
         options.onProgress?.(Object.freeze({ entries: entries += count, bytes }));
-      const { jobs, settings, queues, token } = await this.#loadData(frames, signal, progress);
+      const { merged, settings, queues, token } = await this.#loadData(frames, signal, progress);
       // The checksum holds. What follows cannot be undone, so it is not aborted.
-      await this.#load(jobs, undefined);
+      await this.#load(merged, undefined);
       await this.#configure(policies.filter(({ evict }) => !evict));
       await this.#configureQueues(queues);
       await this.#applySettings(settings);
@@ -117,7 +117,7 @@ export class Restore {
     signal: AbortSignal | undefined,
     progress: (entries: number) => void,
   ): Promise<Held> {
-    const held: Held = { jobs: [], settings: [], queues: [], token: 0 };
+    const held: Held = { merged: [], settings: [], queues: [], token: 0 };
     const loading: Promise<void>[] = [];
     const maxBytes = maxHeldBytes();
     let heldBytes = 0;
@@ -138,11 +138,16 @@ export class Restore {
         }
         held.queues = content;
       } else if (type === "entries") {
-        for (const entry of content) if (isJob(entry[0])) hold(held.jobs, entry);
+        for (const entry of content) {
+          if (this.#leaders.formats.mergeOf(entry[0])) hold(held.merged, entry);
+        }
         const isLarge = content.some(([, text]) => text.length > BATCH_BYTES);
         // Decoding it has blocked the event loop, and sending it will. The lease is renewed in between.
         if (isLarge) await pause(this.#context.clock, RENEWAL_MS);
-        const loaded = this.#load(content.filter(([key]) => !isJob(key)), signal)
+        const loaded = this.#load(
+          content.filter(([key]) => !this.#leaders.formats.mergeOf(key)),
+          signal,
+        )
           .then(() => progress(content.length));
         loaded.catch(() => {}); // it is awaited below, unless an earlier one fails
         loading.push(loaded);
@@ -193,7 +198,10 @@ export class Restore {
     const partitionOf = partitioner(partitions.length, hash as "xxh64");
     const { expiryMs } = data.expiryClock.now(false);
     const live = entries.filter(([, , expiresAtMs = Infinity]) => expiresAtMs > expiryMs);
-    const groups = Map.groupBy(live, ([key]) => partitionOf(checkedPlacementKey(key)));
+    const groups = Map.groupBy(
+      live,
+      ([key]) => partitionOf(checkedPlacementKey(this.#leaders.formats, key)),
+    );
     const outcomes = await Promise.all([...groups].map(async ([partition, group]) => {
       for (const entries of batchesOf(group)) {
         assertSendable(entries);
@@ -213,7 +221,9 @@ export class Restore {
     await this.#forEachPartition(async (partition) => {
       if (hasFeature(this.#context.state, "occupancyQueries")) {
         const namespaces = await this.#leaders.call("occupied", partition, { restore }, signal);
-        for (const namespace of namespaces) owners.add(describeNamespace(namespace));
+        for (const namespace of namespaces) {
+          owners.add(this.#leaders.formats.userDataIn(namespace) ?? "other data");
+        }
       } else if (await this.#leaders.call("hasData", partition, { restore }, signal)) {
         owners.add("stores, objects or queues");
       }
@@ -273,9 +283,9 @@ function assertSendable(batch: readonly BackupEntry[]): void {
   if (!fits) throw damaged("it has an entry of more than 160 MiB");
 }
 
-function checkedPlacementKey(key: string): string {
+function checkedPlacementKey(formats: StoredFormats, key: string): string {
   try {
-    const placementKey = placementKeyOf(key);
+    const placementKey = formats.placementKeyOf(key);
     if (typeof placementKey === "string") return placementKey;
   } catch {
     // Reported below.

@@ -4,7 +4,6 @@
  *
  * @module
  */
-import type { FailedPage } from "../../services/queues/core/commands.ts";
 import type { StorePolicyOptions } from "../../store/caller/arguments.ts";
 import type { ScanPosition } from "../../store/core/operation.ts";
 import type { Store } from "../../store/types.ts";
@@ -60,18 +59,7 @@ export type OlderRequest =
     readonly cursor: number;
     /** Asks for a survey of all partitions instead. Release 0.5.0 ignores it. */
     readonly wantsSurvey?: boolean;
-  }
-  /** `args` are those of a queue's `add`. */
-  | { readonly type: "addTask"; readonly queue: string; readonly args: readonly string[] };
-
-export type OlderQueueCall =
-  | { readonly method: "stats" }
-  | {
-    readonly method: "get" | "retry" | "remove";
-    readonly id: string;
-    readonly key: string | undefined;
-  }
-  | { readonly method: "failed"; readonly partition: number; readonly cursor: number };
+  };
 
 /** The result of `scan` and `clear`. */
 export interface ClientPage {
@@ -81,10 +69,4 @@ export interface ClientPage {
   readonly cursor?: number;
   /** After a survey: the only partitions that need further requests. */
   readonly remaining?: readonly ScanPosition[];
-}
-
-/** The result of `failed`. */
-export interface ClientFailedPage extends Pick<FailedPage, "tasks"> {
-  /** Absent after the last page of the last partition. */
-  readonly next?: { readonly partition: number; readonly cursor: number };
 }

@@ -7,7 +7,7 @@ import { type ClientResponse, pack, unpack } from "../relay/protocol.ts";
 import { hasFeature } from "../../coordination/core/features.ts";
 import { upgradePending } from "../../coordination/protocol.ts";
 import { trimOldest } from "../../../kit/pure/trim_oldest.ts";
-import type { ClientStream } from "../../services/channels/engine/relay.ts";
+import type { Connection } from "../../../transport/rpc/connection.ts";
 import { leaderGroupsOf } from "../../store/caller/leader_groups.ts";
 import {
   AWAIT_PENDING_WRITES,
@@ -38,7 +38,7 @@ type RequestOf<Type> = OlderRequest & { readonly type: Type };
 export class OlderStoreCalls {
   readonly #context: StoreContext;
   readonly #host: StoreHost;
-  readonly #declaredPolicies = new WeakMap<ClientStream, Set<string>>();
+  readonly #declaredPolicies = new WeakMap<Connection, Set<string>>();
 
   constructor(context: StoreContext, host: StoreHost) {
     this.#context = context;
@@ -47,7 +47,7 @@ export class OlderStoreCalls {
 
   async handle(
     request: Exclude<OlderRequest, RequestOf<"addTask">>,
-    stream: ClientStream,
+    stream: Connection,
   ): Promise<ClientResponse> {
     switch (request.type) {
       case "store":
@@ -62,7 +62,7 @@ export class OlderStoreCalls {
   }
 
   /** Once for each stream, or the clients of two releases would overwrite each other with every write. */
-  #declarePolicy({ store, policy }: RequestOf<"store">, stream: ClientStream): void {
+  #declarePolicy({ store, policy }: RequestOf<"store">, stream: Connection): void {
     if (policy === undefined) return;
     const declared = this.#declaredPolicies.get(stream) ?? new Set<string>();
     const text = JSON.stringify([store, policy]);

@@ -1,31 +1,24 @@
-import { BULLMQ_CALLS } from "../../services/bullmq/engine/endpoint.ts";
-import { addTask } from "../../services/queues/compat/relay.ts";
 import { OlderStoreCalls } from "../compat/client_stores.ts";
 import { assertConsensus } from "../../coordination/coordination.ts";
-import type { Engine } from "../../coordination/engine.ts";
 import { ClusterError } from "../../coordination/errors.ts";
 import { isRequestOrder } from "../../../kit/pure/request_order.ts";
 import { StoppedError } from "../../../kit/stopped_error.ts";
-import { ChannelRelay } from "../../services/channels/engine/relay.ts";
-import { WorkerRelay } from "../../services/queues/engine/worker_relay.ts";
 import { checkName, checkPolicy, type StorePolicyOptions } from "../../store/caller/arguments.ts";
-import type { StoreContext, StoreHost } from "../../store/caller/member.ts";
 import { declarePolicy, forgetPolicy } from "../../store/caller/policy.ts";
 import type { Connection } from "../../../transport/rpc/connection.ts";
 import { MemberRpc } from "../../../transport/rpc/member_rpc.ts";
+import { type ClientHandlers, entriesOf, type Service, type ServiceContext } from "../service.ts";
 import { Followers } from "./followers.ts";
-import { relayLock } from "../../services/jobs/relay.ts";
 import { OperationRelay } from "./operation_relay.ts";
 import {
   CLIENT_PROTOCOL,
   type ClientRequest,
   type ClientResponse,
   EXECUTE,
-  type ObjectRequest,
   PING,
   REQUEST,
+  type ServiceRequest,
 } from "./protocol.ts";
-import { callQueue } from "../../services/queues/relay.ts";
 
 /** A stream on which no ping arrives for this long is closed. */
 const IDLE_TIMEOUT_MS = 60_000;
@@ -33,7 +26,7 @@ const IDLE_TIMEOUT_MS = 60_000;
 const MAX_SILENCE_MS = 2 * IDLE_TIMEOUT_MS;
 
 /** Options of {@link ClientRelay}. */
-export interface ClientRelayOptions extends Pick<StoreHost, "partition"> {
+export interface ClientRelayOptions {
   readonly clusterName: string;
   readonly hasSecret: boolean;
   readonly isClosing: () => boolean;
@@ -42,32 +35,23 @@ export interface ClientRelayOptions extends Pick<StoreHost, "partition"> {
 const MAX_REPORT_LENGTH = 500;
 const DONE: ClientResponse = { type: "result", value: "" };
 
-/** Serves the stores, objects, queues, channels and locks of a member to clients that have proven the secret. */
+/** Serves the stores and services of a member to clients that have proven the secret. */
 export class ClientRelay {
-  /** Set by the objects module, if this member uses it. */
-  callObject: ((request: ObjectRequest, partition: number) => Promise<ClientResponse>) | undefined;
   readonly followers: Followers;
-  readonly #context: StoreContext & Engine;
+  readonly #context: ServiceContext;
   readonly #options: ClientRelayOptions;
-  readonly #host: StoreHost;
   readonly #rpc: MemberRpc;
   readonly #olderStores: OlderStoreCalls;
   readonly #operations = new WeakMap<Connection, OperationRelay>();
   readonly #lastHeardMs = new WeakMap<Connection, number>();
-  #channels: ChannelRelay | undefined;
-  #relay: WorkerRelay | undefined;
+  readonly #handlers: ReadonlyMap<string, ClientHandlers[string]>;
 
-  constructor(context: StoreContext & Engine, options: ClientRelayOptions) {
+  constructor(context: ServiceContext, services: readonly Service[], options: ClientRelayOptions) {
     const { clock, defer, logger, protocols } = this.#context = context;
     this.#options = options;
-    this.#host = {
-      running: () => context,
-      onStart: (listener) => listener(context),
-      partition: options.partition,
-      waiting: (promise) => promise,
-    };
+    this.#handlers = entriesOf(services, ({ serveClients }) => serveClients(context));
     this.followers = new Followers(context);
-    this.#olderStores = new OlderStoreCalls(context, this.#host);
+    this.#olderStores = new OlderStoreCalls(context, context.host);
     this.#rpc = new MemberRpc({
       transport: protocols.transport(CLIENT_PROTOCOL),
       addr: "", // it never dials
@@ -87,7 +71,7 @@ export class ClientRelay {
       if (!this.#operations.has(connection)) {
         this.#operations.set(
           connection,
-          new OperationRelay(context, connection, options.partition),
+          new OperationRelay(context, connection, services),
         );
       }
       this.#operations.get(connection)!.handle(request, reply);
@@ -114,7 +98,7 @@ export class ClientRelay {
     return true;
   }
 
-  async #handle(request: ClientRequest, stream: Connection): Promise<ClientResponse> {
+  async #handle(request: ServiceRequest, stream: Connection): Promise<ClientResponse> {
     const { hasSecret, isClosing } = this.#options;
     // Without a secret the handshake admits everyone.
     if (!hasSecret) return { type: "refused", why: "noSecret" };
@@ -130,10 +114,17 @@ export class ClientRelay {
     if (order !== undefined && !isRequestOrder(order)) {
       throw new TypeError("Cannot serve the client's request as its order is malformed");
     }
+    const handler = this.#handlers.get(request.type);
+    if (handler === undefined) return await this.#handleOwn(request as ClientRequest, stream);
+    const response = await handler(request, stream);
+    return typeof response === "string" ? { type: "result", value: response } : response;
+  }
+
+  async #handleOwn(request: ClientRequest, stream: Connection): Promise<ClientResponse> {
     switch (request.type) {
       case "ready": {
         const status = request.follow && this.followers.statusFor(stream, request.follow);
-        return { type: "result", value: state.cluster, status };
+        return { type: "result", value: this.#context.state.cluster, status };
       }
       case "storePolicy":
         await this.#declarePolicy(request);
@@ -148,32 +139,6 @@ export class ClientRelay {
       case "scan":
       case "clear":
         return await this.#olderStores.handle(request, stream);
-      case "addTask":
-        await addTask(this.#host, request.queue, request.args);
-        return DONE;
-      case "queue": {
-        const result = await callQueue(this.#host, request);
-        return { type: "result", value: JSON.stringify(result) ?? "" };
-      }
-      case "object":
-        return await this.callObject?.(request, this.#host.partition(request.key)) ??
-          { type: "refused", why: "noObjects" };
-      case "bullmq": {
-        const calls = this.#context.connect(BULLMQ_CALLS);
-        return { type: "result", value: await calls.relay(request.partition, request.request) };
-      }
-      case "channel": {
-        this.#channels ??= new ChannelRelay(this.#context);
-        const result = await this.#channels.handle(request.request, stream, order);
-        return { type: "result", value: JSON.stringify(result) ?? "" };
-      }
-      case "lock": {
-        const response = await relayLock(this.#host, request.request, request.timeoutMs, order);
-        return { type: "result", value: JSON.stringify(response) };
-      }
-      case "worker":
-        this.#relay ??= new WorkerRelay(this.#context);
-        return { type: "result", value: await this.#relay.handle(request.request, order) };
       default:
         throw new TypeError("Cannot serve the client's request as it is unknown: upgrade members");
     }

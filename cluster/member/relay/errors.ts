@@ -7,14 +7,16 @@ import { HTTPException } from "hono/http-exception";
 import { ClusterError } from "../../coordination/errors.ts";
 import { detailsOf, type ErrorDetails, errorOf } from "../../store/error_details.ts";
 import { decodeValue, encodeValue } from "../../store/values.ts";
-import { relayedHeaders } from "../../../transport/server/headers.ts";
+import { headersOf, listOf, relayedHeaders } from "../../../transport/server/headers.ts";
 import { joined } from "../../../transport/_joined.ts";
-import { headersOf, listOf, type Message } from "../../services/objects/wire/messages.ts";
 
 /** Limits a message, a stack, a response body, and all fields of one error together. */
 const MAX_LENGTH = 65_536;
 
-type EncodedError = Pick<Message<"threw">, "error" | "details">;
+interface EncodedError {
+  readonly error: readonly string[];
+  readonly details: string;
+}
 
 interface Details extends ErrorDetails {
   http?: { status: number; headers?: readonly string[] | undefined; body?: Uint8Array | undefined };

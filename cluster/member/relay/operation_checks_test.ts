@@ -2,6 +2,7 @@
 import { assertEquals } from "@std/assert";
 import { describe, it } from "node:test";
 import { encodeCommand } from "../../services/queues/core/commands.ts";
+import { queueSubjectOf } from "../../services/queues/relay.ts";
 import { MAX_TTL_MS } from "../../store/caller/arguments.ts";
 import { TASKS } from "../../store/core/keys.ts";
 import { operation } from "../../store/core/operation.ts";
@@ -10,7 +11,8 @@ import { END_CURSOR } from "../../store/table/table.ts";
 import { MAX_VALUE_LENGTH } from "../../store/values.ts";
 import { subjectOf } from "./operation_checks.ts";
 
-const subject = (sent) => subjectOf(sent, 0, (key) => Number(key === "elsewhere"));
+const subject = (sent) =>
+  subjectOf(sent, 0, (key) => Number(key === "elsewhere"), [queueSubjectOf]);
 const LONGEST_KEY = `${"s".repeat(200)}\0${"k".repeat(4_096)}`;
 const LARGEST = "1".repeat(MAX_VALUE_LENGTH);
 const ADD = {
@@ -34,10 +36,10 @@ describe("a member's check of a client's operation", () => {
         [operation("read", "s\0k\0"), "reads s 1"],
         [operation("set", LONGEST_KEY, LARGEST), `writes ${"s".repeat(200)} 1`],
         [operation("increment", "s\0k", null, -0.5, MAX_TTL_MS), "writes s 1"],
-        [call({ data: LARGEST }), "adds q 1"],
-        [batch("a", "b"), "adds q 2"],
+        [call({ data: LARGEST }), "procedure q 1"],
+        [batch("a", "b"), "procedure q 2"],
       ]
-    ) assertEquals(Object.values(subject(sent)).join(" "), expected);
+    ) assertEquals(Object.values(subject(sent)).slice(0, 3).join(" "), expected);
     for (
       const sent of [
         operation("acknowledge", ""),

@@ -5,13 +5,10 @@
  * @module
  */
 import { hasFeature } from "../../coordination/core/features.ts";
-import type { Engine } from "../../coordination/engine.ts";
 import { Queue } from "../../../kit/pure/queue.ts";
-import { queueCountersOf } from "../../services/queues/caller/counters.ts";
 import { warnOnce } from "../../store/caller/arguments.ts";
 import { refusalAfter } from "../../store/caller/failures.ts";
 import { type StoreEndpoint, STORES } from "../../store/caller/endpoint.ts";
-import type { StoreContext } from "../../store/caller/member.ts";
 import {
   AWAIT_COMMIT,
   isRead,
@@ -22,7 +19,8 @@ import {
 } from "../../store/core/operation.ts";
 import type { CallStats } from "../../store/stats.ts";
 import type { Connection, Reply } from "../../../transport/rpc/connection.ts";
-import { type Subject, subjectOf } from "./operation_checks.ts";
+import type { Service, ServiceContext } from "../service.ts";
+import { type ProcedureCheck, type Subject, subjectOf } from "./operation_checks.ts";
 import { ANY_REPLICA, type OperationRequest } from "./protocol.ts";
 
 /** Both are above what a client's send windows admit. Beyond them, it is told to try again. */
@@ -34,22 +32,22 @@ const DRAIN_POLL_MS = 1;
 
 /** Serves the operations of one client's connection. */
 export class OperationRelay {
-  readonly #context: StoreContext & Engine;
+  readonly #context: ServiceContext;
   readonly #connection: Connection;
-  readonly #partitionOf: (key: string) => number;
+  readonly #checks: readonly ProcedureCheck[];
   readonly #heldReads = new Queue<() => void>();
   /** These two count the operations that leaders have not answered yet. */
   #calls = 0;
   #bytes = 0;
 
   constructor(
-    context: StoreContext & Engine,
+    context: ServiceContext,
     connection: Connection,
-    partitionOf: (key: string) => number,
+    services: readonly Service[],
   ) {
     this.#context = context;
     this.#connection = connection;
-    this.#partitionOf = partitionOf;
+    this.#checks = services.flatMap(({ checkProcedureCall }) => checkProcedureCall ?? []);
   }
 
   handle({ partition, operation }: OperationRequest, reply: Reply<Result>): void {
@@ -57,7 +55,7 @@ export class OperationRelay {
     // This member's state may lag behind the one that the client has seen.
     if (!hasFeature(state, "clientOperations")) return reply.resolve(REFUSED.notLeader);
     if (operation === undefined) return reply.resolve(REFUSED.unsupported);
-    const subject = subjectOf(operation, partition, this.#partitionOf);
+    const subject = subjectOf(operation, partition, this.#context.host.partition, this.#checks);
     if (subject === undefined || partition >= state.partitions.length) {
       const message = "a client's operation was malformed, or was meant for an earlier cluster";
       warnOnce(this.#context, message);
@@ -120,11 +118,11 @@ export class OperationRelay {
   }
 
   /** An attempt that the client will repeat does not count. */
-  #count({ kind, name, count }: Subject, result: Result, startedMs: number): void {
+  #count({ kind, name, count, statsOf }: Subject, result: Result, startedMs: number): void {
     if (kind === "other" || (result.type === "refused" && result !== REFUSED.full)) return;
     const { clock, data } = this.#context;
-    const stats: CallStats = kind === "adds"
-      ? queueCountersOf(this.#context).of(name).adds
+    const stats: CallStats = kind === "procedure"
+      ? statsOf!(this.#context, name)
       : data.stats.of(name)[kind];
     stats.count += count;
     const weight = stats.sample(startedMs, count);

@@ -14,7 +14,7 @@ async function setUp(names) {
   const { world, members: [member] } = await clusterOf(names, { partitions: 1 });
   await member.store("s").set("k", "x".repeat(MIB / 4));
   const connection = { unwrittenBytes: 0 }, results = [];
-  const relay = new OperationRelay(runtimeOf(member), connection, () => 0);
+  const relay = new OperationRelay(runtimeOf(member), connection, runtimeOf(member).services);
   const reply = {
     reject: () => results.push("rejected"),
     resolve(result) {

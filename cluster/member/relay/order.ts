@@ -1,6 +1,6 @@
 import type { ClusterError } from "../../coordination/errors.ts";
 import type { RequestOrder } from "../../../kit/pure/request_order.ts";
-import type { Served } from "../../client/data/session.ts";
+import type { Served } from "./protocol.ts";
 
 /** Numbers the requests of one client that it may repeat. Each copy of a request has the same number. */
 export class ClientOrder {

@@ -4,14 +4,10 @@
  *
  * @module
  */
-import type { BullmqRequest } from "../../services/bullmq/engine/method.ts";
 import { levelFor } from "../../coordination/core/features.ts";
-import { NO_STATE, type QueuePolicy } from "../../coordination/core/state.ts";
-import type { LeaseRequest } from "../../services/jobs/engine/messages.ts";
+import { NO_STATE } from "../../coordination/core/state.ts";
 import type { RequestOrder } from "../../../kit/pure/request_order.ts";
-import type { ChannelRequest } from "../../services/channels/engine/relay.ts";
-import type { OlderQueueCall, OlderRequest } from "../compat/client_requests.ts";
-import type { RelayRequest } from "../../services/queues/engine/worker_relay.ts";
+import type { OlderRequest } from "../compat/client_requests.ts";
 import type { Cause } from "../../store/caller/failures.ts";
 import type { DeclaredPolicy } from "../../store/caller/policy.ts";
 import type { Operation, Result } from "../../store/core/operation.ts";
@@ -60,37 +56,15 @@ export interface MemberStatus {
   readonly causes: readonly (readonly [stalledPartition: number, cause: Cause])[];
 }
 
-/** Calls a method of an object. */
-export interface ObjectRequest {
-  readonly type: "object";
-  readonly kind: string;
-  readonly key: string;
-  readonly method: string;
-  readonly args: readonly string[];
-  readonly trace: string;
+/** A request other than an operation. The member executes it as its own call. Each service declares its own. */
+export interface ServiceRequest {
+  readonly type: string;
+  /** A request that changes anything has one, unless its client is of release 0.7.0 or earlier. */
   readonly order?: RequestOrder | undefined;
 }
 
-/** A call of a queue that a member executes. */
-export type QueueCall =
-  | { readonly method: "pause" | "resume" | "isPaused" }
-  /** The result is a `TaskOutcome`, which is `pending` if the task has not ended within `waitMs`. */
-  | {
-    readonly method: "result";
-    readonly id: string;
-    readonly key: string | undefined;
-    readonly waitMs: number;
-  }
-  | { readonly method: "configure" | "configureUnordered"; readonly policy: QueuePolicy }
-  /** Keeps any policy that the queue has. Members know it if they respond to `ready` with an id. */
-  | { readonly method: "configureIfAbsent"; readonly policy: QueuePolicy }
-  | OlderQueueCall;
-
-/** The requests other than operations. The member executes them as its own calls. */
-export type ClientRequest = RequestBody & {
-  /** A request that changes anything has one, unless its client is of release 0.7.0 or earlier. */
-  readonly order?: RequestOrder | undefined;
-};
+/** The requests that the member serves itself. */
+export type ClientRequest = RequestBody & ServiceRequest;
 
 type RequestBody =
   /** The result is the cluster's id. Up to release 0.6.0 it is empty, and `follow` is ignored. */
@@ -106,15 +80,7 @@ type RequestBody =
   }
   /** Reports a call's timeout to the member's health. */
   | { readonly type: "timedOut"; readonly message: string }
-  | OlderRequest
-  /** The result is JSON, or empty. */
-  | { readonly type: "queue"; readonly queue: string; readonly call: QueueCall }
-  | { readonly type: "channel"; readonly request: ChannelRequest }
-  /** The result is the JSON of a `LeaseResponse`. The member looks for the leader for `timeoutMs`. */
-  | { readonly type: "lock"; readonly request: LeaseRequest; readonly timeoutMs: number }
-  | ObjectRequest
-  | { readonly type: "bullmq"; readonly partition: number; readonly request: BullmqRequest }
-  | { readonly type: "worker"; readonly request: RelayRequest };
+  | OlderRequest;
 
 export type ClientResponse =
   | { readonly type: "result"; readonly value: string; readonly status?: MemberStatus | undefined }
@@ -134,6 +100,9 @@ export type ClientResponse =
   /** The member closed during the call. */
   | { readonly type: "interrupted" };
 
+/** A response to a request that was executed. */
+export type Served = ClientResponse & { readonly type: "result" | "conflict" | "late" };
+
 /** Why a member refuses a request. */
 export const REFUSALS = {
   noSecret: "it belongs to a cluster without a secret",
@@ -142,7 +111,10 @@ export const REFUSALS = {
   noObjects: "it has not called objects()",
 } as const;
 
-export const REQUEST: Method<ClientRequest, ClientResponse> = jsonMethod("client.request", "data");
+export const REQUEST: Method<ClientRequest | ServiceRequest, ClientResponse> = jsonMethod(
+  "client.request",
+  "data",
+);
 /** The response is the cluster's name. */
 export const PING: Method<null, string> = jsonMethod("client.ping", "data");
 /** From a member to a client that follows it, which then asks for the status again. */

@@ -7,18 +7,18 @@ import type { BullmqQueueStatus } from "../../../dashboard/core/inventory.ts";
 import { BULLMQ_STATES } from "../../../kit/pure/bullmq_status.ts";
 import { NamedCounters } from "../../../kit/pure/named_counters.ts";
 import type { Sample } from "../../../metrics/_pulled.ts";
+import type { ServiceContext } from "../../member/service.ts";
 import { BULLMQ_NAMESPACE } from "../../store/core/keys.ts";
-import type { MonitoringContext } from "../../member/monitoring/monitoring_context.ts";
-import { ledBullmqQueues } from "../queues/inventory.ts";
 import type { Labelled, MetricTables } from "../../member/monitoring/metrics/metric_tables.ts";
+import { BULLMQ_SERVICE } from "./engine/method.ts";
 
 type Queues = readonly BullmqQueueStatus[];
 
-export function bullmqMetrics({ runtime }: MonitoringContext): MetricTables {
+export function bullmqMetrics(context: ServiceContext): MetricTables {
   /** Remembers the labels in use, so that they are bounded over time, and a former leader reports 0. */
   const labels = new NamedCounters(() => ({}));
   const led = (): Labelled<Queues> => {
-    const queues = runtime() ? ledBullmqQueues(runtime()!) : [];
+    const queues = context.components.find(BULLMQ_SERVICE)?.queues ?? [];
     const groups = Map.groupBy(queues, ({ name }) => labels.of(name));
     return [...labels.all].map(([queue, group]) => [{ queue }, groups.get(group) ?? []]);
   };
@@ -42,7 +42,7 @@ export function bullmqMetrics({ runtime }: MonitoringContext): MetricTables {
       bullmq_paused: ["1 while that queue is paused", byQueue(({ isPaused }) => Number(isPaused))],
       bullmq_bytes: [
         "Memory of the replicas of BullMQ's queues on this member",
-        () => runtime()?.data.replicas.usage.bytesOf(BULLMQ_NAMESPACE),
+        () => context.data.replicas.usage.bytesOf(BULLMQ_NAMESPACE),
       ],
     },
     counters: {},

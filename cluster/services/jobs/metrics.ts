@@ -4,21 +4,21 @@
  *
  * @module
  */
+import type { ServiceContext } from "../../member/service.ts";
 import type { JobProgress } from "./core/runs.ts";
 import { jobMetricsOf } from "./engine/job_metrics.ts";
 import { NamedCounters } from "../../../kit/pure/named_counters.ts";
 import type { Sample } from "../../../metrics/_pulled.ts";
-import type { MonitoringContext } from "../../member/monitoring/monitoring_context.ts";
 import type { MetricTables } from "../../member/monitoring/metrics/metric_tables.ts";
 
 const OUTCOMES = ["done", "failed", "lost", "missed", "skipped"] as const;
 
-export function jobMetrics({ runtime }: MonitoringContext): MetricTables {
-  const metrics = () => runtime() && jobMetricsOf(runtime()!);
+export function jobMetrics(context: ServiceContext): MetricTables {
+  const metrics = jobMetricsOf(context);
   /** Remembers the labels in use, so that they are bounded over time too. */
   const labels = new NamedCounters(() => ({}));
   const byJob = (read: (jobs: readonly JobProgress[]) => number): Sample[] => {
-    const jobs = [...metrics()?.schedulers ?? []].flatMap((progress) => progress());
+    const jobs = [...metrics.schedulers].flatMap((progress) => progress());
     const groups = Map.groupBy(jobs, ({ name }) => labels.of(name));
     return [...labels.all].flatMap(([name, group]) =>
       groups.has(group) ? [[{ name }, read(groups.get(group)!)]] : []
@@ -42,10 +42,10 @@ export function jobMetrics({ runtime }: MonitoringContext): MetricTables {
         "For how long a run of a job has been due without starting",
         () => seconds(Math.max, "overdueMs"),
       ],
-      lock_waiters: ["Calls on this member that wait for a lock", () => metrics()?.lockWaiters],
+      lock_waiters: ["Calls on this member that wait for a lock", () => metrics.lockWaiters],
       lock_longest_wait_seconds: [
         "For how long the oldest of them has waited",
-        () => (metrics()?.longestLockWaitMs ?? 0) / 1_000,
+        () => metrics.longestLockWaitMs / 1_000,
       ],
     },
     counters: {
@@ -61,7 +61,7 @@ export function jobMetrics({ runtime }: MonitoringContext): MetricTables {
     histograms: {
       lock_wait_duration_seconds: [
         "How long calls on this member waited for a lock",
-        () => metrics() ? [[{}, metrics()!.lockWaits]] : [],
+        () => [[{}, metrics.lockWaits]],
       ],
     },
   };

@@ -1,6 +1,6 @@
 /**
  * Passes a client's requests for locks on to their leaders. Its tickets do not depend on this
- * member, so it may change to another at any time. The member loads this with the first request.
+ * member, so it may change to another at any time.
  *
  * @module
  */

@@ -1,4 +1,3 @@
-import type { LiveObjects } from "./inventory.ts";
 import { backendOf } from "../../coordination/coordination.ts";
 import { detached } from "../../../kit/context.ts";
 import { pause } from "../../../kit/scheduling/clock_waits.ts";
@@ -11,7 +10,7 @@ import { refuseLateCalls } from "./wire/late_calls.ts";
 import { type Link, LocalLink } from "./wire/link.ts";
 import { serveLinks } from "./wire/pipe_link.ts";
 import type { MemberEngine } from "../../member/runtime_context.ts";
-import { OBJECT_QUERIES } from "./engine/queries.ts";
+import { type LiveObjects, OBJECT_QUERIES } from "./engine/queries.ts";
 import { callForClient } from "./gateway/client_call.ts";
 
 const DRAIN_POLL_MS = 5;
@@ -141,7 +140,7 @@ export class Host {
   }
 }
 
-function liveObjectsOf({ pools, ownedPartitions, services }: Owner): LiveObjects {
+function liveObjectsOf({ pools, ownedPartitions, services }: Owner): Omit<LiveObjects, "call"> {
   return {
     async forgetAlarms(kind) {
       for (const { alarms } of [...ownedPartitions.values()]) {

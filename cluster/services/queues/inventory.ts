@@ -1,18 +1,16 @@
 /**
- * Reads a member's queues for the inventory and the metrics, without loading their code.
+ * Reads a member's queues for the inventory and the metrics.
  *
  * @module
  */
-import { BULLMQ_SERVICE } from "../bullmq/engine/method.ts";
-import type { BullmqQueueStatus, QueueStatus } from "../../../dashboard/core/inventory.ts";
+import type { InventoryQuery, QueueStatus } from "../../../dashboard/core/inventory.ts";
+import { ledEntries, memoryByQueue, selected } from "../../member/monitoring/inventory/sizes.ts";
+import type { InventoryPart, ServiceContext } from "../../member/service.ts";
+import { QUEUE_NAMESPACES } from "../../store/core/keys.ts";
 import type { QueueCounters } from "./caller/counters.ts";
 import { COUNTERS_SERVICE, QUEUE_SERVICE } from "./caller/method.ts";
 import { compareNames } from "../../../kit/pure/names.ts";
 import { failuresOf } from "../../member/monitoring/inventory/traffic.ts";
-import type { Engine } from "../../coordination/engine.ts";
-import type { MemberContext } from "../../coordination/member_context.ts";
-
-type Components = Pick<MemberContext, "components" | "state" | "wallMs"> & Pick<Engine, "data">;
 
 /** The dashboard asks every second, so stack traces are bounded in number and length. */
 const MAX_TRACES = 20;
@@ -20,7 +18,7 @@ const MAX_TRACE_LENGTH = 3_000;
 const NO_TASKS = { waiting: 0, delayed: 0, active: 0, failed: 0, bytes: 0 };
 
 /** The counters of the queues that this member has added to or worked on. */
-export function usedQueues(context: Components): ReadonlyMap<string, QueueCounters> {
+export function usedQueues(context: ServiceContext): ReadonlyMap<string, QueueCounters> {
   return context.components.find(COUNTERS_SERVICE)?.all ?? new Map();
 }
 
@@ -30,7 +28,7 @@ export function usedQueues(context: Components): ReadonlyMap<string, QueueCounte
  * @param others Further queues to list, such as those that have only results left.
  */
 export function localQueues(
-  context: Components,
+  context: ServiceContext,
   others: Iterable<string> = [],
 ): readonly QueueStatus[] {
   const queues = context.components.find(QUEUE_SERVICE)?.queues;
@@ -55,14 +53,20 @@ export function localQueues(
   });
 }
 
-/** BullMQ's queues in the partitions that this member leads. */
-export function ledBullmqQueues(context: Components): readonly BullmqQueueStatus[] {
-  return context.components.find(BULLMQ_SERVICE)?.queues ?? [];
+export function queueInventory(context: ServiceContext, query: InventoryQuery): InventoryPart {
+  const { usage } = context.data.replicas;
+  const bytes = memoryByQueue(ledEntries(context), ({ queueBytes }) => queueBytes);
+  const queues = selected(localQueues(context, bytes.keys()), query)
+    .map((queue) => ({ ...queue, memoryBytes: bytes.get(queue.name) ?? 0 }));
+  return {
+    queues: query.details ? withLastFailures(context, queues) : queues,
+    memory: { taskBytes: QUEUE_NAMESPACES.reduce((sum, one) => sum + usage.bytesOf(one), 0) },
+  };
 }
 
 /** Adds `lastFailure` to the first queues, by name, that have failed tasks. */
-export function withLastFailures(
-  context: Components,
+function withLastFailures(
+  context: ServiceContext,
   queues: readonly QueueStatus[],
 ): readonly QueueStatus[] {
   const leader = context.components.find(QUEUE_SERVICE);

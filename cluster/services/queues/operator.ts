@@ -1,39 +1,37 @@
 /**
- * The operator's commands for queues. The member loads them with the first.
+ * The operator's commands for queues.
  *
  * @module
  */
+import { assertConsensus } from "../../coordination/coordination.ts";
+import { refuseField } from "../../member/operator/admin_operations.ts";
+import type { CommandContext } from "../../member/service.ts";
 import { assertName } from "./caller/arguments.ts";
 import { queueClientOf } from "./caller/queue_calls.ts";
 import type { FailedPage, FoundTask } from "./core/commands.ts";
-import { parseKey, parseTaskName, placementOf, taskKey } from "./core/records.ts";
+import { parseKey, parseTaskName, placementOf, resultKey, taskKey } from "./core/records.ts";
 import { encodeData } from "./caller/data.ts";
 import { failureOf } from "./caller/failures.ts";
 import { failedPage, sendCommand, sendQuery } from "./caller/send.ts";
 import { traceOf } from "./caller/trace.ts";
 import { restoring } from "../../store/caller/failures.ts";
-import type { StoreContext, StoreHost } from "../../store/caller/member.ts";
-import { listEntries } from "../../store/caller/prefix_calls.ts";
+import type { StoreContext } from "../../store/caller/member.ts";
+import { clearEntries, listEntries } from "../../store/caller/prefix_calls.ts";
 import { nextTurn, pages } from "../../store/caller/scans.ts";
 import { END_CURSOR } from "../../store/table/table.ts";
-import type {
-  EncodedFailedTask,
-  EncodedTask,
-  QueueRequest,
-} from "../../member/operator/protocol.ts";
-import type { Engine } from "../../coordination/engine.ts";
+import type { EncodedFailedTask, EncodedTask, QueueRequest } from "./protocol.ts";
 
 const ACTION = "execute the command";
 const CONCURRENT_RETRIES = 128;
+const CONCURRENT_REMOVALS = 256;
 
 /** Yields the results of a request. */
 export async function* executeOnQueue(
   request: QueueRequest,
-  host: Omit<StoreHost<StoreContext & Engine>, "onStart">,
-  signal: AbortSignal,
+  { runtime: context, signal }: CommandContext,
 ): AsyncGenerator<unknown> {
   const { queue } = request;
-  const context = host.running(ACTION);
+  const { host } = context;
   assertName(ACTION, "the name of a queue", queue);
   if (context.state.restore !== undefined) throw restoring(ACTION);
   const fetch = (partition: number, cursor: number) =>
@@ -140,4 +138,39 @@ async function retryFailed(
     }
   }));
   return count;
+}
+
+/** Tasks go through their leader, which has an index of them and keeps the active ones. */
+export async function clearQueue(
+  queue: string,
+  { runtime, signal }: CommandContext,
+): Promise<void> {
+  assertName("clear a queue", "its name", queue);
+  const remove = (name: string) =>
+    sendCommand(runtime, runtime.host.partition(placementOf(name)), {
+      type: "remove",
+      queue,
+      name,
+    });
+  for await (const entries of listEntries(runtime, taskKey(queue, ""), signal)) {
+    for (let at = 0; at < entries.length; at += CONCURRENT_REMOVALS) {
+      signal.throwIfAborted();
+      const slice = entries.slice(at, at + CONCURRENT_REMOVALS);
+      await Promise.all(slice.map(([key]) => remove(parseKey(key).name)));
+      await nextTurn(runtime);
+    }
+  }
+  await clearEntries(runtime, resultKey(queue, ""), signal);
+}
+
+/** Pauses or resumes a queue. */
+export async function pauseQueue(
+  { queue, paused }: Readonly<Record<string, unknown>>,
+  { runtime, signal }: CommandContext,
+): Promise<void> {
+  if (typeof queue !== "string") refuseField("queue", "the name of a queue", queue);
+  if (typeof paused !== "boolean") refuseField("paused", "true or false", paused);
+  assertConsensus(runtime.coordination, "pause a queue");
+  const handle = queueClientOf(queue, runtime.host);
+  await (paused ? handle.pause({ signal }) : handle.resume({ signal }));
 }

@@ -4,21 +4,32 @@
  * @module
  */
 import { hasPolicy, isQueuePolicy } from "../../coordination/core/reducer/queues.ts";
+import { TASKS } from "../../store/core/keys.ts";
+import { NEEDS_BUDGET } from "../../store/core/procedure.ts";
+import { MAX_VALUE_LENGTH } from "../../store/values.ts";
+import { queueCountersOf } from "./caller/counters.ts";
 import { awaitOutcome, queueClientOf, servingContext } from "./caller/queue_calls.ts";
 import { callOlderQueue } from "./compat/relay.ts";
 import { assertRange } from "../../../kit/pure/arguments.ts";
 import type { StoreHost } from "../../store/caller/member.ts";
-import type { ClientRequest } from "../../member/relay/protocol.ts";
+import { MAX_ID_LENGTH, OTHER, type Subject } from "../../member/relay/operation_checks.ts";
+import type { Operation } from "../../store/core/operation.ts";
 import { QUEUES } from "./caller/endpoint.ts";
+import { decodeCommand } from "./core/commands.ts";
+import { placementOf } from "./core/records.ts";
+import type { QueueCallRequest } from "./protocol.ts";
 
 const ACTION = "serve the client's request";
 /** Bounds the wait for a client that has gone. */
 const MAX_WAIT_MS = 10_000;
+/** A task's data comes with its name and settings. */
+const MAX_COMMAND_LENGTH = MAX_VALUE_LENGTH + MAX_ID_LENGTH;
+const QUERIES = ["stats", "failed", "find", "get"];
 
 /** Resolves to JSON data, or `undefined`. */
 export async function callQueue(
   host: StoreHost,
-  { queue, call, order }: ClientRequest & { readonly type: "queue" },
+  { queue, call, order }: QueueCallRequest,
 ): Promise<unknown> {
   const handle = queueClientOf(queue, host);
   switch (call.method) {
@@ -56,4 +67,24 @@ export async function callQueue(
     default:
       return await callOlderQueue(host, queue, call);
   }
+}
+
+const statsOf: NonNullable<Subject["statsOf"]> = (context, queue) =>
+  queueCountersOf(context).of(queue).adds;
+
+/** Admits only the operations that the handle of a queue sends. */
+export function queueSubjectOf(
+  { type, key, text, argument }: Operation,
+  partition: number,
+  partitionOf: (key: string) => number,
+): Subject | undefined {
+  if (!key.startsWith(TASKS) || text === null || text.length > MAX_COMMAND_LENGTH) return;
+  const command = decodeCommand(text);
+  if (command === undefined) return;
+  if (type === "query") return QUERIES.includes(command.type) ? OTHER : undefined;
+  if (command.type === "retry" || command.type === "remove") return OTHER;
+  if ((command.type !== "add" && command.type !== "addBatch") || argument !== NEEDS_BUDGET) return;
+  const names = command.type === "add" ? [command.name] : command.names;
+  if (names.some((name) => partitionOf(placementOf(name)) !== partition)) return;
+  return { kind: "procedure", name: command.queue, count: names.length, statsOf };
 }

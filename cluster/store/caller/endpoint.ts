@@ -17,7 +17,6 @@ export type Stores = Omit<StoreEndpoint, "readLocally">;
 
 export const STORES: Endpoint<Stores> = {
   name: "stores",
-  create: (context: StoreContext) => new StoreEndpoint(context),
   methods: {
     read: "request",
     write: "request",

@@ -49,8 +49,6 @@ export interface EngineMirrorOptions {
   readonly bridge: Bridge;
   readonly control: Control;
   readonly shared: SharedMemory;
-  /** Called before the first use of an endpoint. */
-  readonly register: (endpoint: Endpoint<unknown>) => void;
 }
 
 /** An engine on another thread, as the application side uses it. */
@@ -180,7 +178,6 @@ export class EngineMirror implements MemberEngine {
 
   connect<T>(endpoint: Endpoint<T>): T {
     if (!this.#endpoints.has(endpoint.name)) {
-      this.#options.register(endpoint);
       this.#endpoints.set(endpoint.name, stubOf(this.#options.bridge, endpoint, this.#refusal));
     }
     return this.#endpoints.get(endpoint.name) as T;

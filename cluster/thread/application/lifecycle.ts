@@ -301,12 +301,11 @@ export class ThreadLifecycle implements MemberLifecycle {
   }
 
   #attach(status: EngineStatus): void {
-    const { dateMs, register = () => {} } = this.#thread;
+    const { dateMs } = this.#thread;
     const runtime = this.runtime = new EngineMirror({
       environment: this.#environment,
       faults: this.#faults,
       dateMs,
-      register,
       options: this.options,
       bridge: this.#bridge,
       control: this.#control,

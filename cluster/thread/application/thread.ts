@@ -12,7 +12,6 @@ import {
   type Coordination,
   type SimulatedHost,
 } from "../../coordination/coordination.ts";
-import type { Endpoint } from "../../coordination/engine.ts";
 import { systemEnvironment } from "../../coordination/environment.ts";
 import type { Environment } from "../../coordination/strategy.ts";
 import { readVariables } from "../../../kit/environment.ts";
@@ -39,7 +38,6 @@ export interface EngineThread {
   /** Set for a simulated one. */
   readonly simulatedHost?: SimulatedHost;
   readonly inner?: () => object | undefined;
-  readonly register?: (endpoint: Endpoint<unknown>) => void;
   /** @throws When the batch cannot be cloned. */
   send(batch: readonly unknown[]): void;
   terminate(): Promise<unknown>;

@@ -3,7 +3,6 @@
  *
  * @module
  */
-import type { Endpoint } from "../../coordination/engine.ts";
 import { announceExit } from "../../coordination/exits.ts";
 import type { CallOptions } from "../../../kit/calls.ts";
 import type { LogFields, Logger } from "../../../kit/logger.ts";
@@ -16,6 +15,7 @@ import { LocalLifecycle } from "../../local_lifecycle.ts";
 import type { MemberRuntime } from "../../member/member_runtime.ts";
 import { EVENT_TYPES } from "../../member/monitoring/event_map.ts";
 import type { MemberOptions, ResolvedOptions } from "../../member/resolved_options.ts";
+import { implement } from "../../member/service.ts";
 import { Bridge } from "../bridge/bridge.ts";
 import { methodOf, post, stubOf } from "../bridge/stubs.ts";
 import { type RelayedFetch, serveRelayed } from "../http.ts";
@@ -29,6 +29,7 @@ import {
   type EngineMessage,
   type JoinSettings,
 } from "../protocol.ts";
+import { CACHE_SOURCE, cacheSourceOf } from "../read_cache.ts";
 import { COUNTER, type SharedMemory } from "../shared_memory.ts";
 import { proxiesOf, USER_CODE } from "../user_code.ts";
 import { ApplicationMonitor } from "./application_monitor.ts";
@@ -49,7 +50,6 @@ export interface EngineHostOptions {
   readonly shared: SharedMemory;
   readonly send: (message: EngineMessage) => void;
   readonly defer: (act: () => void) => void;
-  readonly endpointOf: (name: string) => Endpoint<unknown>;
   /** `Cluster.join()`, with the member's coordination. */
   readonly join: (options: JoinSettings) => Promise<unknown>;
 }
@@ -81,7 +81,7 @@ export class EngineHost implements Control {
       schedule: () => this.#flushSoon(),
       find: (name, method) => {
         if (name === CONTROL.name) return methodOf(CONTROL, this, method);
-        const endpoint = options.endpointOf(name);
+        const { endpoint } = this.#runtime.implementations.get(name)!;
         return methodOf(endpoint, this.#runtime.connect(endpoint), method);
       },
       onError: (error) =>
@@ -224,6 +224,8 @@ export class EngineHost implements Control {
     }
     this.#application.addMetrics(this.#metrics.add(lifecycle.http.registry));
     engineInternalsOf(cluster, "start").onStart((runtime) => {
+      runtime.implementations.set(CACHE_SOURCE.name, implement(CACHE_SOURCE, cacheSourceOf));
+      this.#application.addMetrics(this.#metrics.add(lifecycle.http.serviceMetrics));
       this.#feed.attach(lifecycle, cluster.self.name);
       monitor.attach(runtime);
       relayLeaderships(runtime, this.#application, this.#options.shared, "application");

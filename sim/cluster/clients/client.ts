@@ -1,6 +1,9 @@
 import type { ClusterClient } from "../../../cluster/client/client.ts";
 import type { ClientCaller } from "../../../cluster/client/data/caller.ts";
-import { clientInternalsOf, mayReconnect } from "../../../cluster/client/internals.ts";
+import {
+  clientInternalsOf,
+  mayReconnect,
+} from "../../../cluster/member/handles/client_internals.ts";
 import type { Topology } from "../../../cluster/client/topology.ts";
 import { hasFeature } from "../../../cluster/coordination/core/features.ts";
 import { SimProcess } from "../../../cluster/coordination/memory/process.ts";

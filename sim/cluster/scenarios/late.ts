@@ -56,9 +56,9 @@ export const scenario: Scenario = {
     ]),
     ...tripping("a closed worker claimed", [
       bug("late-claim-takes-task", "A member sends a worker's claim as its own.", [
-        "cluster/member/relay/client_relay.ts",
-        "#relay.handle(request.request, order)",
-        "#relay.handle(request.request)",
+        "cluster/services/queues/service.ts",
+        "workers.handle(request, order)",
+        "workers.handle(request)",
       ]),
     ]),
     ...tripping("a message arrived after", [

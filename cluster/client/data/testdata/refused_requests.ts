@@ -1,8 +1,13 @@
 /** This file passes the type checker only if that refuses each marked line. */
+import type { ChannelClientRequest } from "../../../services/channels/protocol.ts";
+import type { LockRequest } from "../../../services/jobs/protocol.ts";
+import type { ObjectRequest } from "../../../services/objects/protocol.ts";
+import type { QueueClientRequest } from "../../../services/queues/protocol.ts";
+import type { BullmqClientRequest } from "../../../services/bullmq/protocol.ts";
 import type { Link } from "../link.ts";
 import type { Session } from "../session.ts";
 
-declare const session: Session;
+declare const session: Session<BullmqClientRequest | ChannelClientRequest | LockRequest | ObjectRequest | QueueClientRequest>;
 declare const link: Link;
 const order = ["client", 1] as const;
 

@@ -8,7 +8,9 @@ import { NO_STATE } from "../../../coordination/core/state.ts";
 import { versionAt, VERSIONS_PER_SECOND } from "../../../coordination/core/versions.ts";
 import { compareMarks } from "../../../store/core/change.ts";
 import type { Damage } from "../../../store/wal/read_only.ts";
+import type { Service } from "../../service.ts";
 import { encodeFrame, writeBackup } from "../format.ts";
+import { StoredFormats } from "../stored_formats.ts";
 import { pagesOf } from "../pages.ts";
 import { stateFrames } from "../state_frames.ts";
 import { newestState, type SavedState } from "./saved_state.ts";
@@ -88,14 +90,18 @@ export async function salvage(
 /** Yields the bytes of a backup, and reports the number of entries in each frame. */
 export function backupOf(
   { replicas, saved, version }: Salvaged,
+  services: readonly Service[],
   wallMs: number,
   onEntries: (count: number) => void,
 ): AsyncGenerator<Uint8Array> {
+  const formats = new StoredFormats(services);
   return writeBackup(async function* () {
     yield* stateFrames(saved?.state ?? NO_STATE).map(encodeFrame);
     let highest = Math.max(version, versionAt(wallMs));
     for (const { replica } of replicas) {
-      for (const { frame, entries, isContinued, token } of pagesOf(replica.entries.openView())) {
+      for (
+        const { frame, entries, isContinued, token } of pagesOf(replica.entries.openView(), formats)
+      ) {
         highest = Math.max(highest, token);
         if (entries === 0) continue;
         if (!isContinued) onEntries(entries);

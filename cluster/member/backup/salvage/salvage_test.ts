@@ -13,6 +13,7 @@ import { BodyEncoder } from "../../../store/wal/batch_body.ts";
 import { encodeBatch, encodeHeader } from "../../../store/wal/batches.ts";
 import { needs } from "../../../../tests/_needs.ts";
 import { readBackup } from "../format.ts";
+import { SERVICES } from "../../../service_table.ts";
 import { backupOf, salvage } from "./salvage.ts";
 import { findSource, omittedSources } from "./sources.ts";
 
@@ -63,7 +64,7 @@ describe("salvage()", needs("read", "write"), () => {
 
   async function run(paths, { partial = false, wallMs = 0 } = {}) {
     const salvaged = await salvage(await sourcesAt(paths), partial);
-    const chunks = backupOf(salvaged, wallMs, () => {});
+    const chunks = backupOf(salvaged, SERVICES, wallMs, () => {});
     const frames = await Array.fromAsync(readBackup(async () => (await chunks.next()).value));
     const all = (wanted) => frames.flatMap(({ type, content }) => type === wanted ? [content] : []);
     const values = Object.fromEntries(all("entries").flat().map(([k, v]) => [k.slice(2), v]));

@@ -8,26 +8,13 @@ import type { MemberContext } from "../../../coordination/member_context.ts";
 import { type Inventory, type InventoryQuery } from "../../../../dashboard/core/inventory.ts";
 import { isInventory, mergeInventories } from "../../../../dashboard/core/inventory_merge.ts";
 import type { Method } from "../../../../transport/rpc/method.ts";
-import { FORGET_ALARMS, INVENTORY, OBJECTS } from "./local.ts";
-import {
-  firstObjects,
-  type ObjectsQuery,
-  type ObjectStatus,
-} from "../../../services/objects/inventory.ts";
+import { INVENTORY } from "./local.ts";
 import { within } from "../../../../kit/scheduling/clock_waits.ts";
 
 /** How long a command waits for the members. */
 const COMMAND_TIMEOUT_MS = 5_000;
 /** A sample is complete once every member has taken it. */
 const SAMPLE_DELAY_MS = 500;
-
-/** The objects of a kind in the whole cluster. */
-export interface ObjectListing {
-  readonly objects: readonly ObjectStatus[];
-  readonly isTruncated: boolean;
-  /** The members that did not respond, or that a partition waits for. */
-  readonly missing: readonly string[];
-}
 
 /** @param timeoutMs Given by the dashboard, whose small requests must not wait behind a snapshot transfer. */
 export async function gatherInventory(
@@ -43,28 +30,8 @@ export async function gatherInventory(
   return { ...merged, traffic: merged.traffic.filter(({ atMs }) => atMs <= untilMs), missing };
 }
 
-export async function gatherObjects(
-  context: MemberContext,
-  { limit, ...rest }: ObjectsQuery,
-): Promise<ObjectListing> {
-  const query = { ...rest, limit: limit + 1 };
-  const [own, { responses, missing }] = await Promise.all([
-    context.rpc.handle(OBJECTS.name, query),
-    askOthers(context, OBJECTS, query, Array.isArray),
-  ]);
-  const all = [own, ...responses].flat() as ObjectStatus[];
-  return { objects: firstObjects(all, limit), isTruncated: all.length > limit, missing };
-}
-
-/** Tells the owners that a kind's alarms are deleted. The successor of an unreachable one loads none. */
-export async function forgetAlarms(context: MemberContext, kind: string): Promise<void> {
-  await Promise.all([
-    context.rpc.handle(FORGET_ALARMS.name, kind),
-    askOthers(context, FORGET_ALARMS, kind, (response) => response === true),
-  ]);
-}
-
-async function askOthers<Req, Res>(
+/** Sends a request to all other live members, and names those whose share is missing. */
+export async function askOthers<Req, Res>(
   context: MemberContext,
   method: Method<Req, unknown>,
   request: Req,

@@ -1,9 +1,9 @@
 /**
- * Measures object kinds and queues by their entries, so that undeclared ones appear too.
+ * Measures data by its entries, so that names which no program declares appear too.
  *
  * @module
  */
-import type { KindStatus } from "../../../../dashboard/core/inventory.ts";
+import type { InventoryQuery } from "../../../../dashboard/core/inventory.ts";
 import type { StoreContext } from "../../../store/caller/member.ts";
 import type { Entries } from "../../../store/core/entries.ts";
 
@@ -12,10 +12,12 @@ export function ledEntries({ data }: StoreContext): readonly Entries[] {
   return [...data.replicas.all.keys()].flatMap((id) => data.leading(id)?.replica.entries ?? []);
 }
 
-/** Returns a row for each partition and kind. */
-export function storedKinds(led: readonly Entries[]): readonly KindStatus[] {
-  return led.flatMap(({ kinds }) => [...kinds.all.values()])
-    .map((size) => ({ ...size, members: 0, live: 0, events: 0 }));
+/** Returns the rows that a query asks for. */
+export function selected<T extends { readonly name: string }>(
+  rows: readonly T[],
+  { prefix }: InventoryQuery,
+): readonly T[] {
+  return rows.filter(({ name }) => name.startsWith(prefix));
 }
 
 /** Sums the memory of each queue that has any. */

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import type { Registry } from "../../../../metrics/registry.ts";
 import { downMembers } from "../confirmed.ts";
 import type { Durations } from "../../../../kit/pure/durations.ts";
 import { FailedReads } from "../../../../metrics/_failed_reads.ts";
@@ -17,26 +18,29 @@ import {
 import type { Member, Partition } from "../../../coordination/view.ts";
 import { countedView, perMember, wantedReplicas } from "../documents.ts";
 import type { MonitoringContext } from "../monitoring_context.ts";
-import { jobMetrics } from "../../../services/jobs/metrics.ts";
-import type { Labelled, Table } from "./metric_tables.ts";
-import { bullmqMetrics } from "../../../services/bullmq/metrics.ts";
-import { queueMetrics } from "../../../services/queues/metrics.ts";
+import type { Labelled, MetricTables, Table } from "./metric_tables.ts";
 import { storeMetrics } from "./store_metrics.ts";
 import { persistenceMetrics } from "./persistence_metrics.ts";
 import { OVERLOAD_PROBLEM } from "../overload.ts";
 
-/** Makes the metrics, in a registry of their own. */
+/** Makes the metrics of the member and its stores, in a registry of their own. */
 export function clusterMetrics(context: MonitoringContext): OwnRegistry {
   const registry = new OwnRegistry();
-  const to = { registry, failures: new FailedReads(registry, undefined) };
-  const areas = [
+  registerTables(registry, registry, [
     { gauges: gauges(context), counters: counters(context), histograms: histograms(context) },
     storeMetrics(context),
     persistenceMetrics(context),
-    jobMetrics(context),
-    queueMetrics(context),
-    bullmqMetrics(context),
-  ];
+  ]);
+  return registry;
+}
+
+/** @param main The registry that counts failed reads. */
+export function registerTables(
+  registry: OwnRegistry,
+  main: Registry,
+  areas: readonly MetricTables[],
+): void {
+  const to = { registry, failures: new FailedReads(main, undefined) };
   for (const kind of ["gauge", "counter"] as const) {
     for (const [name, [help, read]] of areas.flatMap((area) => Object.entries(area[`${kind}s`]))) {
       pulled(kind, `clusterkit_${name}`, { ...to, help, read });
@@ -49,7 +53,6 @@ export function clusterMetrics(context: MonitoringContext): OwnRegistry {
       durations().map(([labels, { stats }]) => [labels, inSeconds(stats)] as const);
     pulledHistograms(`clusterkit_${name}`, { ...to, help, read });
   }
-  return registry;
 }
 
 function by<V>(label: string, values: Iterable<readonly [string, V]> = []): Labelled<V> {

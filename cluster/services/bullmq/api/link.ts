@@ -5,6 +5,7 @@
  */
 import { setMaxListeners } from "node:events";
 import process from "node:process";
+import { HostResolver, type HostSource } from "../../../member/handles/host_resolver.ts";
 import { assertNotClosed, type HostInternals } from "../../../member/internals.ts";
 import type { Engine } from "../../../coordination/engine.ts";
 import { ClusterError } from "../../../coordination/errors.ts";
@@ -13,8 +14,7 @@ import type { Logger } from "../../../../kit/logger.ts";
 import { REAL_TIMERS } from "../../../../kit/real_timers.ts";
 import { nextTurn } from "../../../../kit/scheduling/next_turn.ts";
 import { Pacer } from "../../../../kit/scheduling/pacer.ts";
-import { type AdapterHost, HostResolver, type ReadyHost } from "../../../../adapters/_host.ts";
-import { BULLMQ_CALLS } from "../engine/endpoint.ts";
+import { BULLMQ_CALLS } from "../endpoint.ts";
 import type { BullmqRequest } from "../engine/method.ts";
 import { NoHostError } from "./request_errors.ts";
 
@@ -22,6 +22,12 @@ const ACTION = "use BullMQ";
 const CLIENT_NAME = `client-${process.pid}`;
 /** Taken now, so that a test's mock of the time ages no batch. */
 const realWallMs = Date.now;
+
+/** A member, or a client, which has no address. */
+interface ReadyHost {
+  readonly self?: { readonly addr: string };
+  partition(key: string): number;
+}
 
 /** The way to a member, with the clocks of this side. */
 export interface Link {
@@ -50,7 +56,7 @@ export interface Link {
  *
  * @throws {TypeError | ClusterError} For no member or client, or one that cannot store data.
  */
-export function linkTo(host: AdapterHost): () => Link {
+export function linkTo(host: HostSource<ReadyHost>): () => Link {
   let attached: HostInternals | undefined;
   const start = new AbortController();
   setMaxListeners(0, start.signal);
@@ -74,7 +80,7 @@ export function linkTo(host: AdapterHost): () => Link {
     whenStarted(ready, internals, start, (started) => link = started);
   };
   // Each retry of a command requests the host again.
-  const resolver: HostResolver = new HostResolver(host, ACTION, {
+  const resolver: HostResolver<ReadyHost> = new HostResolver(host, ACTION, {
     attach,
     fail,
     isWaiting: () => false,
@@ -112,7 +118,7 @@ function whenStarted(
       logger: engine.logger,
       shutdown: engine.shutdown,
       get host() {
-        return "self" in cluster ? cluster.self.addr : CLIENT_NAME;
+        return cluster.self?.addr ?? CLIENT_NAME;
       },
       waiting,
       startEnded: start.signal,

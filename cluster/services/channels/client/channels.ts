@@ -10,17 +10,22 @@
 import type { CallOptions } from "../../../../kit/calls.ts";
 import { trimOldest } from "../../../../kit/pure/trim_oldest.ts";
 import { pauseAtMost } from "../../../../kit/scheduling/clock_waits.ts";
+import type {
+  ClientLink,
+  ClientSession,
+  ServiceClient,
+  ServiceEnvironment,
+} from "../../../member/client_service.ts";
+import { valueOf } from "../../../member/relay/responses.ts";
 import type { Deliver } from "../engine/audience.ts";
 import type { Channels } from "../engine/broker.ts";
 import type { Delivery } from "../engine/backlogs.ts";
 import type { ChannelRequest } from "../engine/relay.ts";
 import type { Message } from "../engine/wire.ts";
-import type { ClientEnvironment } from "../../../client/data/environment.ts";
-import { valueOf } from "../../../client/data/failures.ts";
-import type { Link } from "../../../client/data/link.ts";
+import type { ChannelClientRequest } from "../protocol.ts";
 import { Publisher } from "./publisher.ts";
-import { Session } from "../../../client/data/session.ts";
 
+type Link = ClientLink<ChannelClientRequest>;
 type StreamRequest = Extract<ChannelRequest, { readonly kind: "subscribe" | "poll" | "finish" }>;
 
 const MAX_ORIGINS = 4_096;
@@ -29,10 +34,10 @@ const OUTAGE_PAUSE_MS = 1_000;
 
 /** Publishes and subscribes through a member. */
 export class ClientChannels implements Channels {
-  readonly #environment: ClientEnvironment;
-  readonly #calls: Session;
+  readonly #environment: ServiceEnvironment;
+  readonly #calls: ClientSession<ChannelClientRequest>;
   /** It is separate, so that closing a stream fails no other call. */
-  readonly #session: Session;
+  readonly #session: ClientSession<ChannelClientRequest>;
   readonly #publisher: Publisher;
   readonly #closed = new AbortController();
   readonly #counts = new Map<string, number>();
@@ -45,16 +50,11 @@ export class ClientChannels implements Channels {
   #polling: Promise<boolean> = Promise.resolve(true);
   #isInOutage = false;
 
-  constructor(calls: Session, environment: ClientEnvironment, clientId: string) {
-    this.#environment = environment;
-    this.#calls = calls;
-    this.#publisher = new Publisher(calls, clientId);
-    this.#session = new Session(calls.context, environment, {
-      restore: (link) => this.#restore(link),
-      restoresFirst: true,
-      staysConnected: () => this.#counts.size > 0,
-      follow: () => ({}),
-    });
+  constructor(client: ServiceClient<ChannelClientRequest>) {
+    this.#environment = client.environment;
+    this.#calls = client.session;
+    this.#publisher = new Publisher(client.session, client.order.id);
+    this.#session = client.openSession((link) => this.#restore(link), () => this.#counts.size > 0);
   }
 
   receive(deliver: Deliver): Promise<void> {

@@ -1,9 +1,10 @@
 import { ClusterError } from "../../../coordination/errors.ts";
 import { Queue } from "../../../../kit/pure/queue.ts";
+import type { ClientSession } from "../../../member/client_service.ts";
 import { MAX_OUTBOX_BYTES, MAX_TURN_BYTES, OUTBOX_SLICE_BYTES } from "../engine/limits.ts";
 import { type Message, sizeOf } from "../engine/wire.ts";
 import { SingleSends } from "../../../member/relay/order.ts";
-import type { Session } from "../../../client/data/session.ts";
+import type { ChannelClientRequest } from "../protocol.ts";
 
 interface Batch extends PromiseWithResolvers<void> {
   readonly messages: Message[];
@@ -12,13 +13,13 @@ interface Batch extends PromiseWithResolvers<void> {
 
 /** Sends a client's messages, one batch at a time so that they keep their order. No batch is repeated. */
 export class Publisher {
-  readonly #session: Pick<Session, "request">;
+  readonly #session: Pick<ClientSession<ChannelClientRequest>, "request">;
   readonly #sends: SingleSends;
   readonly #batches = new Queue<Batch>();
   #bytes = 0;
   #sending: Promise<void> | undefined;
 
-  constructor(session: Pick<Session, "request">, clientId: string) {
+  constructor(session: Pick<ClientSession<ChannelClientRequest>, "request">, clientId: string) {
     this.#session = session;
     this.#sends = new SingleSends(clientId);
   }

@@ -26,7 +26,6 @@ export type Channels = Omit<Broker, "subscribers" | "forward" | "announce">;
 
 export const CHANNELS: Endpoint<Channels> = {
   name: "channels",
-  create: (context: MeshContext) => new Broker(context),
   methods: {
     receive: "essential",
     publish: "request",

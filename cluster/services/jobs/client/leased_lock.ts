@@ -9,6 +9,7 @@ import { LeaseTime } from "../../../coordination/core/sessions/lease.ts";
 import { ClusterError, isOutage } from "../../../coordination/errors.ts";
 import { LazyHeld } from "../../../coordination/lazy_held.ts";
 import type { Held } from "../../../coordination/leaderships.ts";
+import type { ServiceEnvironment } from "../../../member/client_service.ts";
 import { MAX_LEASED_TICKETS } from "../../jobs/core/ticket_leases.ts";
 import {
   backoffMs,
@@ -20,7 +21,6 @@ import {
 } from "../../jobs/engine/messages.ts";
 import { LazyAbort } from "../../../../kit/lazy_abort.ts";
 import { pause, pauseAtMost } from "../../../../kit/scheduling/clock_waits.ts";
-import type { ClientEnvironment } from "../../../client/data/environment.ts";
 import { CALL_TIMEOUT_MS, usableMs } from "../../../coordination/core/timing.ts";
 
 export const ACTION = "take a lock";
@@ -33,7 +33,7 @@ const MIN_TIMEOUT_MS = 1_000;
 const MAX_TIMEOUT_MS = 10_000;
 
 /** The process of a client, and its way to the members. */
-export interface LockEnvironment extends Omit<ClientEnvironment, "defer"> {
+export interface LockEnvironment extends Omit<ServiceEnvironment, "defer"> {
   /** Numbers a request, and sends it to any member, perhaps more than once. */
   request(request: LeaseRequest, timeoutMs: number): Promise<LeaseResponse>;
 }

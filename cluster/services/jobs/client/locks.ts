@@ -13,7 +13,7 @@ import {
 import { within } from "../../../../kit/scheduling/clock_waits.ts";
 import { StoppedError } from "../../../../kit/stopped_error.ts";
 import { ACTION, LeasedLock, type LockEnvironment } from "./leased_lock.ts";
-import type { ClientExclusiveOptions } from "../../../client/data/types.ts";
+import type { ClientExclusiveOptions } from "./types.ts";
 
 const DEFAULT_LEASE_MS = 30_000;
 /** Each call that waits keeps a long poll. */

@@ -5,7 +5,7 @@ import { relayLock } from "../relay.ts";
 import { gatherInventory } from "../../../member/monitoring/inventory/gather.ts";
 import { ClusterError } from "../../../coordination/errors.ts";
 import { Members, SLOW } from "../../jobs/api/_harness.ts";
-import { placementKeyOf } from "../../../member/backup/keys.ts";
+import { placementKeyOf } from "../../../member/backup/stored_formats.ts";
 import { RETENTION_MS } from "../../jobs/core/client_sequences.ts";
 import { groupOf } from "../../../store/core/keys.ts";
 import { StateStore } from "../../jobs/engine/state_store.ts";

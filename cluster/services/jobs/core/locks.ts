@@ -37,7 +37,7 @@ export interface LocksOptions {
 const PREFIX = "lock ";
 const SESSION_PREFIX = "lock-session ";
 /** No larger token has been issued. */
-const LAST_TOKEN = "locks";
+export const LAST_TOKEN = "locks";
 const TOKEN_BLOCK = 1_024;
 /** An inline grant is stored and offered after one to two of these intervals, in case its release is never sent. */
 export const SWEEP_INTERVAL_MS = 250;

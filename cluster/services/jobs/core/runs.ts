@@ -79,7 +79,7 @@ export interface RunsOptions {
   readonly memberNameOf: (session: number) => string | undefined;
 }
 
-const PREFIX = "job ";
+export const PREFIX = "job ";
 /** A disposal that precedes the end of its member by less than this is part of a restart. */
 const SHUTDOWN_WINDOW_MS = 60_000;
 const NO_RUNS = Object.freeze({ done: 0, failed: 0, lost: 0, missed: 0, skipped: 0 });

@@ -13,7 +13,7 @@ export type SingletonsInput =
   | Replied<SingletonGrant>;
 
 const PREFIX = "duty ";
-const LAST_TOKEN = "duties";
+export const LAST_TOKEN = "duties";
 
 /**
  * The singletons of one partition. The first term that the leader grants itself uses the

@@ -15,7 +15,6 @@ import type { Work } from "./runner.ts";
 
 export const JOB_CALLS: Endpoint<JobEndpoint> = {
   name: "jobs",
-  create: (context: DataContext) => new JobEndpoint(context),
   methods: {
     lock: "request",
     unlock: "notification",

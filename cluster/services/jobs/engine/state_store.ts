@@ -4,7 +4,7 @@ import { RECORD } from "./codec.ts";
 import { slicesOf } from "./slices.ts";
 import type { Saved } from "../core/grant.ts";
 
-const GROUP = groupOf("jobs");
+export const GROUP: string = groupOf("jobs");
 /** How long a lazy deletion waits for another write to join. */
 const DELETE_DELAY_MS = 250;
 

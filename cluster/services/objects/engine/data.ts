@@ -15,7 +15,6 @@ type Writes = Parameters<PartitionData["append"]>[0];
 
 export const OBJECT_DATA: Endpoint<ObjectData> = {
   name: "object data",
-  create: (context: StoreContext) => new ObjectData(context),
   methods: {
     open: "essential",
     entries: "essential",

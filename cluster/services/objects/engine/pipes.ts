@@ -29,7 +29,6 @@ type Listener = (id: number, ...event: PipeEvent) => Returned<void>;
 
 export const PIPES: Endpoint<Pipes> = {
   name: "object pipes",
-  create: (context: MemberContext) => new Pipes(context),
   methods: {
     listen: "essential",
     open: "notification",

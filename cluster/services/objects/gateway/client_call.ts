@@ -1,7 +1,8 @@
-import type { ClientResponse, ObjectRequest } from "../../../member/relay/protocol.ts";
+import type { ClientResponse } from "../../../member/relay/protocol.ts";
 import { hasFeature } from "../../../coordination/core/features.ts";
 import { type Failure, failureOf, labelOf } from "../failures.ts";
 import type { ClusterError } from "../../../coordination/errors.ts";
+import type { ObjectRequest } from "../protocol.ts";
 import { assertName, decodeOptional } from "../values.ts";
 import { bufferResponseOf, encodeError } from "../../../member/relay/errors.ts";
 import { orderText } from "../wire/late_calls.ts";

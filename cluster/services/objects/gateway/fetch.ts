@@ -3,9 +3,10 @@
  *
  * @module
  */
+import { headersOf, listOf } from "../../../../transport/server/headers.ts";
 import { remoteAddressOf } from "../../../../transport/websocket/env.ts";
 import { type Failure, unavailable } from "../failures.ts";
-import { headersOf, listOf, type Message } from "../wire/messages.ts";
+import type { Message } from "../wire/messages.ts";
 import type { Channel } from "../wire/bodies.ts";
 import type { Route } from "./route.ts";
 import { PendingRequest, type Target } from "./pending.ts";

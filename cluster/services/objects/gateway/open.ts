@@ -3,9 +3,10 @@
  *
  * @module
  */
+import { listOf } from "../../../../transport/server/headers.ts";
 import { acceptorOf } from "../../../../transport/websocket/accept.ts";
 import { type Failure, unavailable } from "../failures.ts";
-import { listOf, type Message } from "../wire/messages.ts";
+import type { Message } from "../wire/messages.ts";
 import type { Channel } from "../wire/bodies.ts";
 import type { Gateway } from "./gateway.ts";
 import { PendingRequest, type Target } from "./pending.ts";

@@ -3,9 +3,9 @@
  *
  * @module
  */
-import { ALARMS } from "../../../store/core/keys.ts";
 import { DeadlineTimer } from "../../../../kit/scheduling/deadline_timer.ts";
 import { EventHeap, type Scheduled } from "../../../../kit/pure/event_heap.ts";
+import { storedAlarmKey } from "../stored_format.ts";
 import { HUNG_ALARM_MS } from "../limits.ts";
 import { idOf, type ObjectId } from "./slot_id.ts";
 import type { EventSink } from "./event.ts";
@@ -21,7 +21,7 @@ const REPORT_INTERVAL_MS = 10_000;
 
 /** The storage key of an alarm. */
 export function alarmKey({ kind, key }: ObjectId, name: string): string {
-  return ALARMS + JSON.stringify([kind, key, name]);
+  return storedAlarmKey(kind, key, name);
 }
 
 interface Alarm extends ObjectId {

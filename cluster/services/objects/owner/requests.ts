@@ -6,13 +6,14 @@
 import { detached } from "../../../../kit/context.ts";
 import { guardedAbortController } from "../../../../kit/guard.ts";
 import { inSpan } from "../../../../kit/tracing.ts";
+import { headersOf, listOf } from "../../../../transport/server/headers.ts";
 import { MAX_HOP_MS } from "../chain.ts";
 import { type Failure, labelOf, unknownMethodMessage } from "../failures.ts";
 import { MAX_MESSAGE_BYTES, REQUEST_TIMEOUT_MS } from "../limits.ts";
 import { assertFits, decodeOptional, encodeOptional } from "../values.ts";
 import { type Channel, CREDIT_BYTES } from "../wire/bodies.ts";
 import { encodeError } from "../../../member/relay/errors.ts";
-import { headersOf, listOf, type Message, type RequestMessage } from "../wire/messages.ts";
+import type { Message, RequestMessage } from "../wire/messages.ts";
 import { type ActiveObject, isPromise, type ObjectEvent } from "./event.ts";
 import { headResponse, type RelayedResponse, relayedResponse } from "./response.ts";
 import { OwnedSocket, type SocketGateway, type SocketSlot } from "./socket.ts";

@@ -1,5 +1,6 @@
 import type { LogFields } from "../../../../kit/logger.ts";
 import type { Failure } from "../failures.ts";
+import { storageGroupOf } from "../stored_format.ts";
 import {
   DRAIN_TIMEOUT_MS,
   MAX_HELD_REQUESTS,
@@ -17,7 +18,6 @@ import type { AlarmTarget } from "./alarms.ts";
 import type { PartitionScope } from "./scope.ts";
 import type { OwnerServices } from "./services.ts";
 import type { Sleeper } from "./wakeups.ts";
-import { groupOf } from "../../../store/core/keys.ts";
 import type { StoredEntries } from "../engine/data.ts";
 import type { OwnedData } from "./owned_data.ts";
 import { assert } from "../../../../kit/pure/assert.ts";
@@ -256,7 +256,7 @@ export class Slot implements ActivationSlot, AlarmTarget, Sleeper, SocketSlot {
   /** Returns whether the entries are loaded. They cannot change while there is no activation. */
   #load(data: OwnedData): boolean {
     if (this.#entries !== undefined) return this.#entries !== "loading";
-    const entries = data.entries(groupOf("object", this.kind, this.key));
+    const entries = data.entries(storageGroupOf(this.kind, this.key));
     const keep = (loaded: StoredEntries | undefined): boolean => {
       if ((this.#entries = loaded) === undefined) this.partition.drop();
       return loaded !== undefined;

@@ -1,7 +1,7 @@
 import { utf8Length } from "../../../../kit/pure/utf8_length.ts";
 import { ClusterError } from "../../../coordination/errors.ts";
 import { decodeValue, encodeValue } from "../../../store/values.ts";
-import { groupOf } from "../../../store/partition_data.ts";
+import { storageGroupOf } from "../stored_format.ts";
 import { MIB } from "../limits.ts";
 import type { ObjectStorage } from "../types.ts";
 import { assertFits, assertName, sizeOf } from "../values.ts";
@@ -38,7 +38,7 @@ export class ActivationStorage implements ObjectStorage {
     this.#services = services;
     this.#activation = activation;
     this.#data = data;
-    this.#group = groupOf("object", kind, key);
+    this.#group = storageGroupOf(kind, key);
     for (const [name, text] of slot.takeEntries()) {
       this.#put(name, text, name.length + sizeOf(text));
     }

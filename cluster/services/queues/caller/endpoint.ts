@@ -21,7 +21,6 @@ interface Settings {
 
 export const QUEUES: Endpoint<QueueEndpoint> = {
   name: "queues",
-  create: (context: StoreContext) => new QueueEndpoint(context),
   methods: {
     add: "request",
     command: "request",

@@ -1,22 +1,23 @@
 import type { CallOptions } from "../../../../kit/calls.ts";
 import { pause } from "../../../../kit/scheduling/clock_waits.ts";
 import { isOutage } from "../../../coordination/errors.ts";
+import type { ServiceClient } from "../../../member/client_service.ts";
+import type { Served } from "../../../member/relay/protocol.ts";
 import type { TaskOutcome } from "../core/commands.ts";
 import { parseTaskName } from "../core/records.ts";
 import { type QueueEndpoint, QueueOperations } from "../caller/endpoint.ts";
 import { POLICY_GATE } from "../caller/policies.ts";
 import type { TaskAddress } from "../caller/results.ts";
-import type { ClientCaller } from "../../../client/data/caller.ts";
-import type { SafeRequest } from "../../../client/data/requests.ts";
-import type { Served } from "../../../client/data/session.ts";
+import type { SafeRequest } from "../../../member/relay/requests.ts";
+import type { QueueCallRequest, QueueClientRequest } from "../protocol.ts";
 
 const RETRY_MS = 250;
 
 /** The remote endpoint of queues. A member executes the calls that need the control plane or a long poll. */
 export class ClientQueues extends QueueOperations {
-  readonly #caller: ClientCaller;
+  readonly #caller: ServiceClient<QueueClientRequest>;
 
-  constructor(caller: ClientCaller) {
+  constructor(caller: ServiceClient<QueueClientRequest>) {
     super(caller);
     this.#caller = caller;
     caller.components.get(POLICY_GATE, () => caller.policies);
@@ -27,8 +28,8 @@ export class ClientQueues extends QueueOperations {
     _maxWaitMs: undefined,
     options: CallOptions,
   ): Promise<TaskOutcome> {
-    const { clock, session } = this.#caller;
-    const waitMs = session.context.settings.timeoutMs / 4;
+    const { clock, timeoutMs } = this.#caller;
+    const waitMs = timeoutMs / 4;
     const call = { method: "result", ...parseTaskName(name), waitMs } as const;
     for (;;) {
       const outcome = await this.#call<TaskOutcome>({ type: "queue", queue, call }, options).catch(
@@ -67,7 +68,7 @@ export class ClientQueues extends QueueOperations {
   }
 
   #call<Value>(
-    request: SafeRequest & { readonly type: "queue" },
+    request: SafeRequest<QueueCallRequest>,
     options: CallOptions,
   ): Promise<Value> {
     const { signal } = options;

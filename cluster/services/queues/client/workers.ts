@@ -1,14 +1,17 @@
+import type {
+  ClientPolicies,
+  ClientSession,
+  ServiceEnvironment,
+} from "../../../member/client_service.ts";
 import { Isolation } from "../core/isolation.ts";
 import { detached } from "../../../../kit/context.ts";
 import { StoppedError } from "../../../../kit/stopped_error.ts";
 import { assertWorkerLimit, awaitClosed, WORK } from "../api/handle.ts";
 import type { QueueWorker } from "../api/types.ts";
+import type { QueueClientRequest } from "../protocol.ts";
 import type { WorkerSettings } from "../worker/worker.ts";
 import { encodeCommand } from "../core/commands.ts";
 import { CommandOrder } from "./command_order.ts";
-import type { DeclaredPolicies } from "../../../client/data/policies.ts";
-import type { ClientEnvironment } from "../../../client/data/environment.ts";
-import type { Session } from "../../../client/data/session.ts";
 import { ClientWorker, type WorkerEnvironment } from "./worker.ts";
 
 /** The workers of one client. */
@@ -19,9 +22,9 @@ export class ClientWorkers {
   #isStopping = false;
 
   constructor(
-    session: Session,
-    environment: ClientEnvironment,
-    policies: DeclaredPolicies,
+    session: ClientSession<QueueClientRequest>,
+    environment: ServiceEnvironment,
+    policies: ClientPolicies,
     clientId: string,
   ) {
     const commands = new CommandOrder(clientId);

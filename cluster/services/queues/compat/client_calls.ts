@@ -1,3 +1,4 @@
+import type { ServiceClient } from "../../../member/client_service.ts";
 import { pack } from "../../../member/relay/protocol.ts";
 import { taskName } from "../core/records.ts";
 import { ADD_OPTIONS, assertName, taskSettingsOf } from "../caller/arguments.ts";
@@ -7,15 +8,15 @@ import { failedTaskOf, resultOf, taskInfoOf } from "../caller/responses.ts";
 import type { QueueClient, QueueControls, QueueStats, TaskOptions } from "../caller/types.ts";
 import type { CallOptions } from "../../../../kit/calls.ts";
 import { assertOptions } from "../../../../kit/pure/arguments.ts";
-import type { ClientCaller } from "../../../client/data/caller.ts";
 import type { ClientQueues } from "../client/queues.ts";
-import type { ClientFailedPage, OlderQueueCall } from "../../../member/compat/client_requests.ts";
+import type { QueueClientRequest } from "../protocol.ts";
+import type { ClientFailedPage, OlderQueueCall } from "./protocol.ts";
 
 const ADD = "add a task";
 
 /** The methods of a queue that differ when a member executes them. */
 export function queueCalls<T, R>(
-  { session, policies, logger }: ClientCaller,
+  { session, policies, logger }: ServiceClient<QueueClientRequest>,
   queues: ClientQueues,
   queue: string,
 ): Partial<QueueClient<T> & QueueControls<R>> {

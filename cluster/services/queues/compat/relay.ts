@@ -10,7 +10,7 @@ import { QUEUES } from "../caller/endpoint.ts";
 import type { AddOptions } from "../caller/types.ts";
 import type { StoreHost } from "../../../store/caller/member.ts";
 import { END_CURSOR } from "../../../store/table/table.ts";
-import type { ClientFailedPage, OlderQueueCall } from "../../../member/compat/client_requests.ts";
+import type { ClientFailedPage, OlderQueueCall } from "./protocol.ts";
 
 const ACTION = "serve the client's request";
 

@@ -9,12 +9,10 @@ import type { StoreContext } from "../../../store/caller/member.ts";
 import { memberHost } from "./member_host.ts";
 import { TaskWorker, type WorkerLimits } from "../worker/worker.ts";
 import type { Endpoint } from "../../../coordination/engine.ts";
-import { detached } from "../../../../kit/context.ts";
 import type { TaskRunner } from "../worker/task_runner.ts";
 
 export const WORKERS: Endpoint<Workers> = {
   name: "workers",
-  create: (context: StoreContext) => detached(() => new Workers(context)),
   methods: {
     run: "essential",
     close: "notification",

@@ -7,7 +7,6 @@ import type { StoreContext } from "../../../store/caller/member.ts";
 import { BULLMQ, BULLMQ_NAMESPACE } from "../../../store/core/keys.ts";
 import type { PartitionLeader } from "../../../store/server/partition_leader.ts";
 import { BullmqPartition } from "../core/partition.ts";
-import { FACTORY, serviceOf } from "./endpoint.ts";
 import { BullmqLeader, CALL_SUBJECT, type SingleSteps } from "./leader.ts";
 import { BULLMQ_SERVICE, type BullmqService, WAIT } from "./method.ts";
 import { sendRequest } from "./send.ts";
@@ -21,10 +20,16 @@ const KIND: ProcedureKind = {
 
 /** Lets a member lead BullMQ's jobs, even if its program does not use them. */
 export function serveBullmq(context: StoreContext): void {
-  const { rpc, components } = context;
-  components.get(FACTORY, () => createService);
-  rpc.respond(WAIT, async ([partition, wait]) => await serviceOf(context).wait(partition, wait));
+  context.rpc.respond(
+    WAIT,
+    async ([partition, wait]) => await serviceOf(context).wait(partition, wait),
+  );
   serveProcedure(context, KIND, BULLMQ_SERVICE, createService);
+}
+
+/** Returns the member's one instance, which is created on first use. */
+export function serviceOf(context: StoreContext): BullmqService {
+  return context.components.get(BULLMQ_SERVICE, () => createService(context));
 }
 
 function createService(context: StoreContext): BullmqService {

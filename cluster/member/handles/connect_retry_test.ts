@@ -1,10 +1,10 @@
 // @ts-nocheck: test code
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { describe, it } from "node:test";
-import { ClusterError } from "../coordination/errors.ts";
+import { ClusterError } from "../../coordination/errors.ts";
 import { connectRetry } from "./connect_retry.ts";
-import { mayConnectLater } from "./create.ts";
-import { UnusableResponseError } from "./topology.ts";
+import { mayConnectLater } from "../../client/create.ts";
+import { UnusableResponseError } from "../../client/topology.ts";
 
 const outage = (cause?) => new ClusterError("unreachable", "no member", { cause });
 

@@ -3,13 +3,12 @@
  *
  * @module
  */
-import type { HostInternals } from "../member/internals.ts";
-import type { ClusterClient } from "./client.ts";
+import type { HostInternals } from "../internals.ts";
 
 /** Further attempts of a `createClient()` that met an outage. All its adapters share them. */
 export interface ConnectRetry {
   /** Rejects only for a permanent failure. */
-  readonly client: Promise<ClusterClient>;
+  readonly client: Promise<object>;
   /** The error of the last attempt. */
   readonly failure: Error;
   /** Makes an attempt unless one is running, and more for as long as any caller's `isWaiting` holds. */
@@ -18,7 +17,7 @@ export interface ConnectRetry {
 
 /** Repeats a `createClient()` that met an outage. */
 export interface Connector {
-  readonly connect: () => Promise<ClusterClient>;
+  readonly connect: () => Promise<object>;
   readonly mayConnectLater: (error: unknown) => error is Error;
   retry?: ConnectRetry;
 }

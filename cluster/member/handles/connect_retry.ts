@@ -1,6 +1,5 @@
-import { backoffMs } from "../member/routing/retry.ts";
-import type { ClusterClient } from "./client.ts";
-import { type Connector, connectorOf, type ConnectRetry } from "./internals.ts";
+import { backoffMs } from "../routing/retry.ts";
+import { type Connector, connectorOf, type ConnectRetry } from "./client_internals.ts";
 
 /** The adapters create it, so that a browser's bundle has none of its code. */
 export function connectRetryOf(error: unknown): ConnectRetry | undefined {
@@ -13,7 +12,7 @@ export function connectRetry(
   failure: Error,
   { connect, mayConnectLater }: Connector,
 ): ConnectRetry {
-  const { promise: client, resolve, reject } = Promise.withResolvers<ClusterClient>();
+  const { promise: client, resolve, reject } = Promise.withResolvers<object>();
   const callers = new Set<() => boolean>();
   let failures = 0;
   const schedule = () => setTimeout(() => connect().then(resolve, failed), backoffMs(failures++));

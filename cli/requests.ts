@@ -1,0 +1,11 @@
+import type { OperatorRequest } from "../cluster/member/operator/protocol.ts";
+import type { RunJob } from "../cluster/services/jobs/operator.ts";
+import type { ListObjects } from "../cluster/services/objects/operator.ts";
+import type { QueueRequest } from "../cluster/services/queues/protocol.ts";
+
+/** The types of data that an operator can delete. */
+export const CLEAR_TARGETS = ["store", "queue", "bullmq", "kind"] as const;
+export type ClearTarget = typeof CLEAR_TARGETS[number];
+
+/** The commands of the member and of its services. */
+export type CommandRequest = OperatorRequest | QueueRequest | RunJob | ListObjects;

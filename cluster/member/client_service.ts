@@ -1,0 +1,101 @@
+/**
+ * The interface between a client and a service's half in it. That half is a function which takes a
+ * {@link ServiceClient}, and returns the methods that it adds to the client. It must import nothing
+ * of the engine.
+ *
+ * @module
+ */
+import type { QueuePolicy } from "../coordination/core/state.ts";
+import type { Caller, Endpoint } from "../coordination/engine.ts";
+import type { MemberContext } from "../coordination/member_context.ts";
+import type { CallSettings } from "../store/caller/call.ts";
+import type { RequestContext, StoreHost } from "../store/caller/member.ts";
+import type { HostInternals } from "./internals.ts";
+import type { ClientOrder } from "./relay/order.ts";
+import type { ClientRequest, ClientResponse, Served } from "./relay/protocol.ts";
+import type { Repeat, SafeRequest, UnorderedRequest } from "./relay/requests.ts";
+
+/** The client, as a service may use it. `Request` is the type of that service's requests. */
+export interface ServiceClient<Request> extends Omit<Caller, "data"> {
+  readonly data: Caller["data"] & RequestContext["data"];
+  readonly requests: RequestContext["requests"];
+  readonly environment: ServiceEnvironment;
+  /** The host of the handles that members and clients share. */
+  readonly host: HostInternals & StoreHost<Caller>;
+  /** The session for the program's calls. */
+  readonly session: ClientSession<Request>;
+  /** A second session, so that no renewal of a lease waits behind the program's calls. */
+  readonly leases: ClientSession<Request>;
+  readonly order: ClientOrder;
+  readonly policies: ClientPolicies;
+  /** The timeout of each call. */
+  readonly timeoutMs: number;
+  /** The work that `close()` awaits while requests are still served. Afterwards `watchers` end. */
+  readonly drains: Set<() => unknown>;
+  /** Sets what `connect()` returns for an endpoint. A client may lack some of its methods. */
+  provide<T>(endpoint: Endpoint<T>, remote: Partial<NoInfer<T>>): void;
+  /** Opens a session whose state lasts as long as a stream. On each new one, all requests wait for `restore`. */
+  openSession(
+    restore: (link: ClientLink<Request>) => Promise<void>,
+    staysConnected: () => boolean,
+  ): ClientSession<Request>;
+  leaderAddrOf(partition: number): string | undefined;
+}
+
+/** The client's clocks, randomness and log. A simulation replaces them. */
+export interface ServiceEnvironment
+  extends Pick<MemberContext, "clock" | "wallMs" | "random" | "defer" | "logger" | "pacer"> {
+  /** Lets virtual time pass while a promise is pending. */
+  readonly waiting: <T>(promise: Promise<T>) => Promise<T>;
+}
+
+/** The policies that the client has declared. */
+export interface ClientPolicies {
+  declare(name: string, policy: QueuePolicy): void;
+  /** Calls `send` in call order, once the declared policy is in force. Rejects if that fails. */
+  whenInForce<T>(name: string, settings: CallSettings, send: () => T | Promise<T>): T | Promise<T>;
+}
+
+/** Sends requests to one member, and changes to another when that one cannot serve them. */
+export interface ClientSession<Request> {
+  /** @throws {ClusterError} With the causes at all addresses; or what the member threw. */
+  request(request: SafeRequest<Request | ClientRequest>, options?: RequestOptions): Promise<Served>;
+  /** As `request`, below protocol level 7. Only there does the caller say whether it may be repeated. */
+  requestUnordered(
+    request: UnorderedRequest<Request | ClientRequest>,
+    options: UnorderedOptions,
+  ): Promise<Served>;
+  close(): void;
+}
+
+/** One stream to one member. */
+export interface ClientLink<Request = never> {
+  readonly clusterId: string;
+  readonly isRetired: boolean;
+  /** Whether the member has asked the client to move. */
+  readonly isClosing: boolean;
+  request(
+    request: SafeRequest<Request | ClientRequest>,
+    isMovable?: boolean,
+  ): Promise<ClientResponse>;
+  /** Makes it unusable, and closes it once its calls have ended. */
+  retire(): void;
+  close(): void;
+}
+
+/** Options of {@link ClientSession.request}. */
+export interface RequestOptions {
+  readonly timeoutMs?: number;
+  readonly signal?: AbortSignal | undefined;
+  /** Keeps it from being sent again after it may have been executed, even if its kind allows that. */
+  readonly isSentOnce?: boolean;
+  /** The address of the member that the request is for. It goes there directly once that is connected. */
+  readonly destination?: string | undefined;
+  /** Gets the stream on which the request was executed. */
+  readonly served?: (link: ClientLink) => void;
+}
+
+/** Options of {@link ClientSession.requestUnordered}. */
+export interface UnorderedOptions extends Pick<RequestOptions, "signal"> {
+  readonly repeat?: Repeat;
+}
