@@ -8,6 +8,7 @@ export { upgrade } from "../../../transport/websocket/node.ts";
 export * from "../jobs/mod.ts";
 export { objects } from "./objects.ts";
 export type {
+  EntriesOptions,
   Handlers,
   Objects,
   ObjectSocket,

@@ -88,8 +88,29 @@ export interface ObjectStorage {
   readonly size: number;
   /** A frozen copy of a value. */
   get<V>(name: string): V | undefined;
-  /** A snapshot of the entries whose names begin with `prefix`, sorted by name. */
-  entries<V>(prefix?: string): IterableIterator<[name: string, value: V]>;
+  /**
+   * A snapshot of the selected entries, sorted by name. A string selects by prefix. The first call of an
+   * activation sorts all names; the cost of later calls follows the number of entries that they return.
+   *
+   * @example Read the latest lines
+   * ```ts
+   * import { Cluster, memory } from "@ck/cluster";
+   * import { objects } from "@ck/cluster/objects";
+   * import { assertEquals } from "@std/assert";
+   *
+   * await using cluster = await Cluster.join({ coordination: memory() });
+   * const log = objects(cluster, "log", ({ storage }) => ({
+   *   add: (line: string) => storage.append(line),
+   *   latest: () => [...storage.entries({ reverse: true, limit: 2 })].map(([, line]) => line),
+   * })).get("ada");
+   *
+   * for (const line of ["a", "b", "c"]) await log.add(line);
+   * assertEquals(await log.latest(), ["c", "b"]);
+   * ```
+   *
+   * @throws {TypeError | RangeError} When an option is unknown or invalid.
+   */
+  entries<V>(options?: string | EntriesOptions): IterableIterator<[name: string, value: V]>;
   /**
    * Sets an entry. When it throws, nothing has changed.
    *
@@ -103,6 +124,20 @@ export interface ObjectStorage {
   delete(name: string): void;
   /** Deletes all entries. Alarms stay. */
   clear(): void;
+}
+
+/** Options of `storage.entries()`. Names are compared by their UTF-16 code units, as `<` does. */
+export interface EntriesOptions {
+  /** Selects the names that begin with it. @default {""} */
+  readonly prefix?: string | undefined;
+  /** The inclusive lower bound of the names, also with `reverse`. @default {""} */
+  readonly start?: string | undefined;
+  /** The exclusive upper bound of the names, also with `reverse`. @default {undefined} no bound */
+  readonly end?: string | undefined;
+  /** Whether the highest name comes first. @default {false} */
+  readonly reverse?: boolean | undefined;
+  /** The maximum number of entries, an integer from 0. With `reverse`, they are the highest. @default {Infinity} */
+  readonly limit?: number | undefined;
 }
 
 /** A client's WebSocket, on whichever member it is connected to. */

@@ -1,13 +1,17 @@
+import { assertBoolean, assertOptions, assertRange } from "../../../../kit/pure/arguments.ts";
+import { misuse } from "../../../../kit/pure/options.ts";
+import { shown } from "../../../../kit/pure/words.ts";
 import { utf8Length } from "../../../../kit/pure/utf8_length.ts";
 import { ClusterError } from "../../../coordination/errors.ts";
 import { decodeValue, encodeValue } from "../../../store/values.ts";
 import { storageGroupOf } from "../stored_format.ts";
 import { MIB } from "../limits.ts";
-import type { ObjectStorage } from "../types.ts";
+import type { EntriesOptions, ObjectStorage } from "../types.ts";
 import { assertFits, assertName, sizeOf } from "../values.ts";
 import type { ActiveObject } from "./event.ts";
 import type { ObjectScope } from "./scope.ts";
 import type { OwnerServices } from "./services.ts";
+import { SortedNames } from "./sorted_names.ts";
 import type { WriteBarrier } from "./write_barrier.ts";
 import type { OwnedData } from "./owned_data.ts";
 
@@ -30,6 +34,8 @@ export class ActivationStorage implements ObjectStorage {
   readonly #data: OwnedData;
   readonly #group: string;
   readonly #encoded = new Map<string, string>();
+  /** The first call of `entries` builds it, and writes then keep it current. */
+  #sorted: SortedNames | undefined;
   #bytes = 0;
   #lastAppended = 0;
 
@@ -55,11 +61,13 @@ export class ActivationStorage implements ObjectStorage {
     return text === undefined ? undefined : decodeValue(text) as V;
   }
 
-  entries<V>(prefix = ""): IterableIterator<[name: string, value: V]> {
+  entries<V>(options?: string | EntriesOptions): IterableIterator<[name: string, value: V]> {
     this.#activation.assertActive("read");
-    return [...this.#encoded].filter(([name]) => name.startsWith(prefix))
-      .sort(([a], [b]) => a < b ? -1 : 1).values()
-      .map(([name, text]): [string, V] => [name, decodeValue(text) as V]);
+    const range = rangeOf(options);
+    this.#sorted ??= new SortedNames(this.#encoded.keys());
+    const names = this.#sorted.range(range);
+    const texts = names.map((name) => this.#encoded.get(name)!);
+    return names.values().map((name, at): [string, V] => [name, decodeValue(texts[at]!) as V]);
   }
 
   set(name: string, value: unknown): void {
@@ -94,6 +102,7 @@ export class ActivationStorage implements ObjectStorage {
     this.#activation.assertActive("delete a value");
     const bytes = this.#bytesOf(name);
     if (!this.#encoded.delete(name)) return;
+    this.#sorted?.delete(name);
     this.#bytes -= bytes;
     this.#activation.barrier.write(this.#group + name, null, -bytes - this.#overheadBytes);
   }
@@ -108,6 +117,7 @@ export class ActivationStorage implements ObjectStorage {
         `Cannot delete ${this.#encoded.size} values at once as their keys exceed ${MAX_CLEARED_BYTES} bytes: delete some, await, and repeat`,
       );
     }
+    this.#sorted = undefined;
     for (const name of this.#encoded.keys()) this.delete(name);
   }
 
@@ -122,8 +132,24 @@ export class ActivationStorage implements ObjectStorage {
   }
 
   #put(name: string, text: string, addedBytes: number): void {
+    if (this.#sorted !== undefined && !this.#encoded.has(name)) this.#sorted.add(name);
     this.#encoded.set(name, text);
     this.#bytes += addedBytes;
     if (APPENDED.test(name)) this.#lastAppended = Math.max(this.#lastAppended, +name.slice(1));
   }
+}
+
+/** Checks the argument of `entries`. Anything but an object is a prefix. */
+function rangeOf(options: string | EntriesOptions = ""): EntriesOptions {
+  if (typeof options !== "object" || options === null) return { prefix: String(options) };
+  const action = "read entries";
+  assertOptions(action, options, ["prefix", "start", "end", "reverse", "limit"]);
+  const { prefix, start, end, reverse = false, limit = Infinity } = options;
+  for (const [name, value] of Object.entries({ prefix, start, end })) {
+    if (value === undefined || typeof value === "string") continue;
+    throw new TypeError(misuse(action, `'${name}' must be a string`, shown(value)));
+  }
+  assertBoolean(action, "reverse", reverse);
+  if (limit !== Infinity) assertRange(action, "limit", limit, { type: "integer", min: 0 });
+  return { prefix, start, end, reverse, limit };
 }

@@ -42,6 +42,43 @@ describe("objects: storage", () => {
     assertEquals(await env.k.values(), []);
   });
 
+  it("reads a range between writes, and after a move and a clear", async () => {
+    const env = await new TestCluster(storageObject).start();
+    for (const name of ["b2", "a", "b1", "c", "7"]) await env.k.set(name, name);
+    assertEquals(await env.k.values({ start: "b1", end: "c" }), ["b1", "b2"]);
+    assertEquals(await env.k.values(7), ["7"]);
+    await Promise.all([env.k.set("b3", "b3"), env.k.set("b1", "new"), env.k.delete("b2")]);
+    await env.k.delete("missing");
+    await assertFails(env.k.fill(["b4"], 2 ** 20), "tooLarge", "unknown");
+    for (const next of [env.third, env.owner]) {
+      assertEquals(await env.k.values({ prefix: "b", reverse: true }), ["b3", "new"]);
+      assertEquals(await env.k.values({ end: "b3", reverse: true, limit: 2 }), ["new", "a"]);
+      await env.move(next);
+    }
+    assertEquals(await env.k.values({ limit: 0 }), []);
+    await Promise.all([env.k.clear(), env.k.append(1)]);
+    assertEquals(await env.k.values({}), [1]);
+    for (const options of [{ startAfter: "a" }, { start: 1 }, { end: null }, { reverse: 1 }]) {
+      await assertRejects(() => env.k.values(options), TypeError, `'${Object.keys(options)}'`);
+    }
+    for (const limit of [-1, 0.5, "1"]) {
+      await assertRejects(() => env.k.values({ limit }), RangeError, "'limit'");
+    }
+  });
+
+  it("a range is a snapshot, which later writes leave alone", async () => {
+    const env = await new TestCluster(({ storage }) => ({
+      read() {
+        for (const name of "ac") storage.set(name, 1);
+        const entries = storage.entries({ limit: 3 });
+        for (const name of "ab") storage.set(name, 2);
+        storage.delete("c");
+        return [...entries];
+      },
+    })).start();
+    assertEquals(await env.k.read(), [["a", 1], ["c", 1]]);
+  });
+
   it("no result, response or message is sent before all replicas have the write", async () => {
     const env = await new TestCluster(storageObject).start();
     const client = await new Client().connect(env.k);
