@@ -9,6 +9,7 @@ import type { Inventory, InventoryQuery, MemoryStatus } from "../../dashboard/co
 import type { Connection } from "../../transport/rpc/connection.ts";
 import type { Feature } from "../coordination/core/features.ts";
 import type { Endpoint, Engine, Returned } from "../coordination/engine.ts";
+import type { MemberContext } from "../coordination/member_context.ts";
 import type { StoreContext, StoreHost } from "../store/caller/member.ts";
 import type { StoredFormat } from "./backup/stored_formats.ts";
 import type { MetricTables } from "./monitoring/metrics/metric_tables.ts";
@@ -30,6 +31,8 @@ export interface Service {
   /** Returns its share of this member's part of the status document. */
   readonly inventory?: (context: ServiceContext, query: InventoryQuery) => Returned<InventoryPart>;
   readonly metrics?: (context: ServiceContext) => MetricTables;
+  /** Returns the reasons for which the cluster is degraded. It is called often, so it must be cheap. */
+  readonly health?: (context: MemberContext) => readonly string[];
   /** The operator's commands, by the `type` of their requests. */
   readonly commands?: Readonly<Record<string, OperatorCommand>>;
   /** Deletes all data under a name, by the type of data that the operator gives to `clear`. */

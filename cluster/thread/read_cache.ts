@@ -144,7 +144,8 @@ export class ReadCache {
     report.reads++;
     if (cached.text !== null) {
       report.hits++;
-      if (cached.report !== report) (cached.report = report).keys?.push([partition, key]);
+      if (cached.report !== report) report.keys?.push([partition, key]);
+      cached.report = report;
     }
     return this.#pacer.admit(nowMs)?.then(() => cached) ?? cached;
   }
@@ -191,8 +192,11 @@ export class ReadCache {
     };
     const bytes = ENTRY_OVERHEAD_BYTES + key.length + (text?.length ?? 0);
     if (bytes > MAX_ENTRY_BYTES) return cached;
-    if ((this.#newerBytes += bytes) > MAX_BYTES / 2) {
-      [this.#older, this.#newer, this.#newerBytes] = [this.#newer, new Map(), bytes];
+    this.#newerBytes += bytes;
+    if (this.#newerBytes > MAX_BYTES / 2) {
+      this.#older = this.#newer;
+      this.#newer = new Map();
+      this.#newerBytes = bytes;
     }
     this.#newer.set(key, cached);
     return cached;
@@ -206,7 +210,13 @@ export class ReadCache {
       this.#writes[stripe]!--;
     };
     this.#writes[stripe]!++;
-    return written.then((result) => (end(), result), (error) => (end(), Promise.reject(error)));
+    return written.then((result) => {
+      end();
+      return result;
+    }, (error) => {
+      end();
+      throw error;
+    });
   }
 
   #beginReport(store: string): Reads {

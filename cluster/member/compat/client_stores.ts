@@ -46,7 +46,7 @@ export class OlderStoreCalls {
   }
 
   async handle(
-    request: Exclude<OlderRequest, RequestOf<"addTask">>,
+    request: OlderRequest,
     stream: Connection,
   ): Promise<ClientResponse> {
     switch (request.type) {

@@ -6,6 +6,7 @@
 import { memberOf } from "../../coordination/core/state.ts";
 import type { PeerMonitor } from "../../coordination/peer_monitor.ts";
 import type { RuntimeContext } from "../runtime_context.ts";
+import type { Service } from "../service.ts";
 import { confirmedView, downMembers } from "./confirmed.ts";
 import type { ClusterEvent } from "./event_map.ts";
 import { type ClusterHealth, healthOf } from "./health.ts";
@@ -13,7 +14,7 @@ import { peerProblems } from "./peer_health.ts";
 
 type HealthSources =
   & RuntimeContext
-  & { readonly monitor: PeerMonitor }
+  & { readonly monitor: PeerMonitor; readonly services: readonly Service[] }
   & { readonly data: { readonly comparisonProblem: string | undefined } }
   & Readonly<
     Record<"data" | "requests" | "backups", { readonly healthReasons: readonly string[] }>
@@ -39,6 +40,7 @@ export function memberHealth(runtime: HealthSources, isCurrent: boolean): Cluste
         runtime.state,
         memberOf(runtime.state, runtime.strategy.member),
         runtime.monitor,
+        runtime.services.flatMap(({ health }) => health?.(runtime) ?? []),
       ),
     ],
   });

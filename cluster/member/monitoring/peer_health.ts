@@ -10,17 +10,18 @@ import {
   type State,
 } from "../../coordination/core/state.ts";
 import type { PeerMonitor } from "../../coordination/peer_monitor.ts";
-import { listed, shown } from "../../../kit/pure/words.ts";
+import { listed } from "../../../kit/pure/words.ts";
 
 type Peers = Pick<PeerMonitor, "reportOf" | "lastingUnreachable">;
 
 const MAX_REASONS = 16;
 
-/** Names quarantines, broken links, missing object kinds, and the problems that members report. */
+/** Names quarantines, broken links, the services' problems, and the problems that members report. */
 export function peerProblems(
   state: State,
   own: MemberRecord | undefined,
   peers: Peers,
+  ofServices: readonly string[],
 ): readonly string[] {
   const live = state.members.filter(({ session }) => session !== undefined);
   const unreachable = peers.lastingUnreachable.flatMap((id) => memberOf(state, id) ?? [])
@@ -30,7 +31,7 @@ export function peerProblems(
     ...own === undefined || unreachable.length === 0 ? [] : [
       `${own.name} cannot reach ${namesOf(unreachable)}: check the network between them`,
     ],
-    ...missingKinds(state, live, peers),
+    ...ofServices,
     ...live.flatMap(({ id }) => peers.reportOf(id)?.problems ?? []),
   ];
   const more = reasons.length - MAX_REASONS;
@@ -46,25 +47,6 @@ export function describeQuarantine({ name, quarantine }: MemberRecord): string |
   }
   const seconds = Math.ceil(quarantine.forMs / 1_000);
   return `${name} is quarantined until it has stayed up for ${seconds} s, as it crashed or stalled ${quarantine.failures} times in a row: see its log`;
-}
-
-function missingKinds(
-  { partitions }: State,
-  live: readonly MemberRecord[],
-  peers: Peers,
-): readonly string[] {
-  const kinds = new Set(live.flatMap(({ id }) => peers.reportOf(id)?.kinds ?? []));
-  if (kinds.size === 0) return [];
-  const owners = live.filter(({ id, weight }) =>
-    peers.reportOf(id)?.isStarting === false &&
-    (weight > 0 || partitions.some(({ leader }) => leader?.member === id))
-  );
-  return [...kinds].sort().flatMap((kind) => {
-    const lacking = owners.filter(({ id }) => !peers.reportOf(id)!.kinds.includes(kind));
-    if (lacking.length === 0) return [];
-    return `object kind ${shown(kind)} is not declared on ${namesOf(lacking)}: ` +
-      "call objects() there, or set weight: 0";
-  });
 }
 
 function namesOf(members: readonly MemberRecord[]): string {

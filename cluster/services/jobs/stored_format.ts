@@ -1,23 +1,24 @@
 import type { StoredFormat } from "../../member/backup/stored_formats.ts";
-import { namespaceOf } from "../../store/core/keys.ts";
+import { JOBS_GROUP, namespaceOf } from "../../store/core/keys.ts";
 import { LAST_TOKEN as LOCK_TOKEN } from "./core/locks.ts";
 import { type JobRecord, PREFIX } from "./core/runs.ts";
 import { LAST_TOKEN as SINGLETON_TOKEN } from "./core/singletons.ts";
 import { RECORD } from "./engine/codec.ts";
-import { GROUP } from "./engine/state_store.ts";
 
-const JOB_RECORDS = GROUP + PREFIX;
+const JOB_RECORDS = JOBS_GROUP + PREFIX;
 
 const decode = (text: string): JobRecord => RECORD.decode(JSON.parse(text)) as JobRecord;
 const encode = (record: JobRecord): string => JSON.stringify(RECORD.encode(record));
 
 /** A backup has the records of jobs. Of locks and singletons, it keeps only the highest token. */
 export const JOB_KEYS: StoredFormat = {
-  namespaces: [namespaceOf(GROUP)],
+  namespaces: [namespaceOf(JOBS_GROUP)],
   placementKeyOf: (key) => key.startsWith(JOB_RECORDS) ? key.slice(JOB_RECORDS.length) : undefined,
   tokenOf(key, text) {
     if (key.startsWith(JOB_RECORDS)) return decode(text).token;
-    return key === GROUP + LOCK_TOKEN || key === GROUP + SINGLETON_TOKEN ? Number(text) : 0;
+    return key === JOBS_GROUP + LOCK_TOKEN || key === JOBS_GROUP + SINGLETON_TOKEN
+      ? Number(text)
+      : 0;
   },
   // No session has the number 0, so a run in progress counts as lost, or is retried.
   portable(_, text) {

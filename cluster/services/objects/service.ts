@@ -3,6 +3,7 @@ import { OBJECT_DATA, ObjectData } from "./engine/data.ts";
 import { OBJECT_HANDOFFS, objectHandoffsOf } from "./engine/handoffs.ts";
 import { PIPES, Pipes } from "./engine/pipes.ts";
 import { OBJECT_QUERIES, ObjectQueries, OBJECTS_SERVICE } from "./engine/queries.ts";
+import { missingKinds } from "./health.ts";
 import { objectInventory, serveInventory } from "./inventory.ts";
 import { OBJECT_KEYS } from "./stored_format.ts";
 import { clearKind, listObjects } from "./operator.ts";
@@ -24,6 +25,7 @@ export const objects: Service = {
   }),
   storedFormats: [OBJECT_KEYS],
   inventory: objectInventory,
+  health: missingKinds,
   commands: { objects: { run: listObjects } },
   clear: { kind: clearKind },
 };

@@ -5,14 +5,50 @@
  * @module
  */
 import {
+  ALARMS,
   BULLMQ,
   CLAIMS,
   isGrouped,
+  JOBS_GROUP,
   namespaceOf,
-  QUEUE_NAMESPACES,
   queueOf,
+  TASK_RATES,
+  TASK_RESULTS,
+  TASK_STATES,
   TASKS,
 } from "./keys.ts";
+
+/** The budget's treatment of one namespace. One that has no rules is a single consumer. */
+export interface NamespaceRules {
+  /** Its keys go on with the name of a queue, and are charged to that. Their leader has its own index. */
+  readonly isByQueue?: true;
+  /** An entry takes this much in that index, beside its name. Every replica counts it, as any may come to lead. */
+  readonly indexBytes?: number;
+  /** Its entries follow from work that was admitted earlier, so they may exceed the budget. */
+  readonly extendsBudget?: true;
+  /**
+   * It has a reserve of its own. Its service asks for this group before it admits work, and single
+   * writes are never refused, as that would also stop its clean-up.
+   */
+  readonly admissionKey?: string;
+  /** All names share one group, whose overhead is charged to none of them. */
+  readonly sharesGroup?: true;
+}
+
+/** The rules by namespace. Members of all releases must count alike. */
+export const NAMESPACE_RULES: ReadonlyMap<string, NamespaceRules> =
+  /* @__PURE__ */ (() =>
+    new Map<string, NamespaceRules>([
+      [namespaceOf(TASKS), { isByQueue: true, indexBytes: 256 }],
+      [namespaceOf(TASK_STATES), { isByQueue: true, extendsBudget: true }],
+      [namespaceOf(TASK_RATES), { isByQueue: true, extendsBudget: true }],
+      [namespaceOf(TASK_RESULTS), { isByQueue: true }],
+      [namespaceOf(JOBS_GROUP), { admissionKey: JOBS_GROUP }],
+      [namespaceOf(ALARMS), { sharesGroup: true }],
+    ]))();
+
+/** In reports between members, the consumer of a queue is this tag and its name. */
+export const QUEUE_CONSUMER: string = TASKS;
 
 /**
  * A namespace of queues whose procedure applies the budget itself, because its entries grow after
@@ -67,8 +103,8 @@ export function managedConsumerOf(namespace: string): ManagedConsumer | undefine
 
 /** Names a consumer for an operator. */
 export function describeConsumer(consumer: string): string {
-  if (consumer.startsWith(TASKS)) {
-    return `the queue ${JSON.stringify(consumer.slice(TASKS.length))}`;
+  if (consumer.startsWith(QUEUE_CONSUMER)) {
+    return `the queue ${JSON.stringify(consumer.slice(QUEUE_CONSUMER.length))}`;
   }
   const managed = managedConsumerOf(consumer);
   if (managed !== undefined) return `${managed.name}'s queues`;
@@ -81,5 +117,5 @@ export function describeConsumer(consumer: string): string {
 export function consumerOf(key: string): string {
   // A claim of `getOrSet` is useless unless its store can take the value.
   const namespace = namespaceOf(key.startsWith(CLAIMS) ? key.slice(CLAIMS.length) : key);
-  return QUEUE_NAMESPACES.includes(namespace) ? TASKS + queueOf(key) : namespace;
+  return NAMESPACE_RULES.get(namespace)?.isByQueue ? QUEUE_CONSUMER + queueOf(key) : namespace;
 }

@@ -1,8 +1,8 @@
 import type { KeyHash } from "../table/hash.ts";
 import { Table } from "../table/table.ts";
 import { KEEP_VALUE, type Write } from "./change.ts";
-import { managedConsumerOf } from "./consumers.ts";
-import { ALARMS, isGrouped, namespaceOf, QUEUE_NAMESPACES, TASKS } from "./keys.ts";
+import { managedConsumerOf, NAMESPACE_RULES } from "./consumers.ts";
+import { isGrouped, namespaceOf } from "./keys.ts";
 import { KindSizes } from "./kind_sizes.ts";
 import { ABSENT, type Value } from "./operation.ts";
 import { PointInTime } from "./point_in_time.ts";
@@ -16,9 +16,6 @@ export { END_CURSOR, type Table } from "../table/table.ts";
 export const TABLE_OVERHEAD_BYTES = 2_048;
 const GROUP_OVERHEAD_BYTES = 256;
 const GROUP_KEY_OVERHEAD_BYTES = 64;
-/** A task in its leader's index, beside its name. Every replica counts it, as any may come to lead. */
-const TASK_INDEX_BYTES = 256;
-const TASKS_NAMESPACE = namespaceOf(TASKS);
 
 /** The committed entries of one partition: a table for each namespace. */
 export class Entries {
@@ -147,10 +144,11 @@ export class Entries {
       table.deleteAt(slot);
     }
     this.#usage.add(table.prefix, table.bytes - bytes);
+    const rules = isGrouped(key) ? NAMESPACE_RULES.get(table.prefix) : undefined;
     // Queues have their own index. Their tables stay, as an idle queue empties them after each task.
-    if (isGrouped(key) && QUEUE_NAMESPACES.includes(table.prefix)) {
-      const indexBytes = table.prefix === TASKS_NAMESPACE
-        ? (table.size - size) * (TASK_INDEX_BYTES + 2 * key.length)
+    if (rules?.isByQueue) {
+      const indexBytes = rules.indexBytes
+        ? (table.size - size) * (rules.indexBytes + 2 * key.length)
         : 0;
       this.queueBytes.add(table.prefix, key, table.bytes - bytes + indexBytes);
       return this.#addIndexBytes(indexBytes);
@@ -215,8 +213,9 @@ export class Entries {
     const groups = this.#groups.size - size;
     const keyBytes = sign * (GROUP_KEY_OVERHEAD_BYTES + key.length);
     this.#addIndexBytes(keyBytes + groups * GROUP_OVERHEAD_BYTES);
-    // All kinds share the group of alarms.
-    const groupBytes = group === ALARMS ? 0 : groups * GROUP_OVERHEAD_BYTES;
+    const groupBytes = NAMESPACE_RULES.get(namespace)?.sharesGroup
+      ? 0
+      : groups * GROUP_OVERHEAD_BYTES;
     this.kinds.add(namespace, key, tableBytes + keyBytes + groupBytes, sign, groups);
   }
 

@@ -1,6 +1,7 @@
 /**
  * The key space of a partition. A store's keys are `name\0key`. Other modules use groups, whose
- * keys are `\0["module",…]\0name`.
+ * keys are `\0["module",…]\0name`. The groups of all releases are listed here, since replicas count
+ * and store them without any code of their services.
  *
  * @module
  */
@@ -9,6 +10,9 @@
 export function groupOf(...parts: readonly string[]): string {
   return `\0${JSON.stringify(parts)}\0`;
 }
+
+/** The group of scheduled jobs, locks and singletons. */
+export const JOBS_GROUP: string = /* @__PURE__ */ groupOf("jobs");
 
 /** The group of all queues' tasks. */
 export const TASKS: string = groupOf("tasks");

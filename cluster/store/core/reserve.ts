@@ -10,26 +10,29 @@ import {
   type ConsumerPressures,
   MANAGED_CONSUMERS,
   managedConsumerOf,
+  NAMESPACE_RULES,
+  QUEUE_CONSUMER,
 } from "./consumers.ts";
-import { namespaceOf, QUEUE_NAMESPACES, TASK_RATES, TASK_STATES, TASKS } from "./keys.ts";
 import { PORTIONS, THRESHOLDS } from "./thresholds.ts";
 import type { QueueUsage, Usage } from "./usage.ts";
 
 /** The consumers that a full member excludes from its reserve, or `undefined` if that is exhausted. */
 export function largeConsumers(usage: Usage, budgetBytes: number): readonly string[] | undefined {
   const large: string[] = [];
-  // Task states and writes in flight can take one consumer above the budget. The reserve starts there.
-  let startBytes = budgetBytes + usage.bytesOf(namespaceOf(TASK_STATES)) +
-    usage.bytesOf(namespaceOf(TASK_RATES));
+  // Admitted work and writes in flight can take one consumer above the budget. The reserve starts there.
+  let startBytes = budgetBytes;
+  NAMESPACE_RULES.forEach(({ extendsBudget }, namespace) => {
+    if (extendsBudget) startBytes += usage.bytesOf(namespace);
+  });
   const consider = (prefix: string, name: string, bytes: number) => {
     if (bytes < PORTIONS.largeConsumer * budgetBytes) return;
     large.push(prefix + name);
     startBytes = Math.max(startBytes, bytes);
   };
   usage.namespaces.forEach(({ bytes }, namespace) => {
-    if (!QUEUE_NAMESPACES.includes(namespace)) consider("", namespace, bytes);
+    if (!NAMESPACE_RULES.get(namespace)?.isByQueue) consider("", namespace, bytes);
   });
-  usage.queues.all.forEach(({ bytes }, queue) => consider(TASKS, queue, bytes));
+  usage.queues.all.forEach(({ bytes }, queue) => consider(QUEUE_CONSUMER, queue, bytes));
   // A managed consumer's jobs grow as they run, which must not use up the reserve.
   if (large.some(managedConsumerOf)) startBytes = Infinity;
   const endBytes = Math.min(
@@ -69,7 +72,7 @@ function pressureOf(queues: QueueUsage, share: number, budgetBytes: number): Con
   };
 }
 
-/** Whether a key may grow on a full member with these {@link largeConsumers}. `TASKS` alone names no queue, so it may not. */
+/** Whether a key may grow on a full member with these {@link largeConsumers}. A key that names no queue may not. */
 export function fitsReserve(key: string, large: readonly string[] | undefined): boolean {
-  return Array.isArray(large) && key !== TASKS && !large.includes(consumerOf(key));
+  return Array.isArray(large) && key !== QUEUE_CONSUMER && !large.includes(consumerOf(key));
 }

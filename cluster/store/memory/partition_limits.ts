@@ -1,10 +1,10 @@
 import { hasFeature } from "../../coordination/core/features.ts";
 import type { PartitionRecord } from "../../coordination/core/state.ts";
 import { MAX_CHANGE_BYTES, type RequestId } from "../core/change.ts";
-import { managedConsumerOf } from "../core/consumers.ts";
+import { managedConsumerOf, NAMESPACE_RULES } from "../core/consumers.ts";
 import { isNamed } from "../core/deduplication.ts";
 import type { Limits } from "../core/executor.ts";
-import { groupOf, isGrouped, namespaceOf, QUEUE_NAMESPACES } from "../core/keys.ts";
+import { isGrouped, namespaceOf } from "../core/keys.ts";
 import { REFUSED, type Refused } from "../core/operation.ts";
 import type { Replica } from "../core/replica.ts";
 import { fitsReserve } from "../core/reserve.ts";
@@ -14,10 +14,8 @@ import type { Pressure } from "../wire/methods.ts";
 import { ALL_DATA, type MemoryBudget } from "./budget.ts";
 
 const MIB = 1024 * 1024;
-/** What locks and jobs may use on a full member, and the ids of writes as well. */
+/** A namespace with its own reserve may use this much on a full member, and so may the ids of writes. */
 const RESERVE_BYTES = 16 * MIB;
-const JOBS_GROUP = groupOf("jobs");
-const JOBS = namespaceOf(JOBS_GROUP);
 /** Objects and jobs cannot wait, so they are refused only at these amounts of uncommitted changes. */
 const MAX_PARTITION_BYTES = 32 * MIB;
 const MAX_MEMBER_BYTES = 128 * MIB;
@@ -96,8 +94,8 @@ export class PartitionLimits implements Limits {
     const { pressures, own, replicas: { usage, maxBytes } } = this.#budget;
     if (pressures.size === 0) return undefined;
     const namespace = namespaceOf(key);
-    // Jobs ask for their whole group before they admit anything. A refused write would stop their clean-up too.
-    if (namespace === JOBS && (key !== JOBS_GROUP || usage.bytesOf(JOBS) < RESERVE_BYTES)) return;
+    const { admissionKey, isByQueue = false } = NAMESPACE_RULES.get(namespace) ?? {};
+    if (admissionKey && (key !== admissionKey || usage.bytesOf(namespace) < RESERVE_BYTES)) return;
     if (!hasFeature(this.#budget, "memoryBudget") && maxBytes === Infinity && !isGrouped(key)) {
       return undefined;
     }
@@ -106,7 +104,7 @@ export class PartitionLimits implements Limits {
     const throttles = ({ throttled }: Pressure) =>
       throttled.includes(namespace) || throttled.includes(ALL_DATA);
     const canWait = !isGrouped(key) || key === managedConsumerOf(namespace)?.group ||
-      QUEUE_NAMESPACES.includes(namespace);
+      isByQueue;
     const fails = (pressure: Pressure) => refuses(pressure) && !(canWait && pressure.expectsRelief);
     if (fails(own)) return REFUSED.full;
     const { reports } = this;

@@ -156,21 +156,25 @@ export class Follower {
   }
 
   /**
-   * Whether a new replica restores `minReplicas`, replaces one on a member that is leaving, or is one
-   * that this member had before its crash. While a peer is full, a missing replica and a new member's
-   * share count too, or no deploy would end. Any other could make writes fail that work without it.
+   * Whether the cluster needs this new replica enough to admit it beyond the usual share of the budget.
+   * Any other replica could make writes fail that work without it.
    */
   #isRepair(partition: number): boolean {
     const { assignments, budget, member } = this.#options;
     const live = this.#record(partition).inSync.map(({ member }) => assignments.member(member)!)
       .filter((member) => member?.session !== undefined);
-    const isNeeded = live.some(({ leaving, weight, minReplicas }) =>
-      leaving || weight === 0 || live.length < minReplicas
-    );
-    const { awaitsShare, offlineMs } = assignments.member(member()) ?? {};
+    const { awaitsShare = false, offlineMs } = assignments.member(member()) ?? {};
     const isMissing = live.some(({ replicas }) => live.length < replicas);
-    return isNeeded || (isMissing && offlineMs !== undefined) ||
-      ((isMissing || awaitsShare === true) && budget.hasFullPeer);
+
+    // The partition accepts no writes until it has this replica.
+    const restoresMinimum = live.some(({ minReplicas }) => live.length < minReplicas);
+    // A member that leaves or drains waits for its replacement.
+    const replacesLeaving = live.some(({ leaving, weight }) => leaving || weight === 0);
+    // This member had room for the replica before its crash.
+    const returnsAfterCrash = isMissing && offlineMs !== undefined;
+    // While a peer is full, a deploy ends only if its new members take their share.
+    const relievesFullPeer = (isMissing || awaitsShare) && budget.hasFullPeer;
+    return restoresMinimum || replacesLeaving || returnsAfterCrash || relievesFullPeer;
   }
 
   #drop(partition: number, start?: SnapshotStart): void {

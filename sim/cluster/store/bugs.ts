@@ -466,7 +466,7 @@ export const budgetBugs: readonly ClusterBug[] = Object.freeze([
     "locks-without-reserve",
     "A full member refuses locks.",
     "memory/partition_limits",
-    "namespace === JOBS && ",
+    "admissionKey && ",
     "false && ",
   ),
 ]);

@@ -1,10 +1,10 @@
+import { JOBS_GROUP } from "../../../store/core/keys.ts";
 import { type DataContext, isStored } from "../../../store/partition_data.ts";
-import { groupOf, type PartitionData } from "../../../store/partition_data.ts";
+import type { PartitionData } from "../../../store/partition_data.ts";
 import { RECORD } from "./codec.ts";
 import { slicesOf } from "./slices.ts";
 import type { Saved } from "../core/grant.ts";
 
-export const GROUP: string = groupOf("jobs");
 /** How long a lazy deletion waits for another write to join. */
 const DELETE_DELAY_MS = 250;
 
@@ -40,7 +40,7 @@ export class StateStore {
 
   /** Whether new locks, claims and jobs must be refused. A write is never refused for room, as that would stop the clean-up too. */
   get isFull(): boolean {
-    return this.#data?.isFull(GROUP) === true;
+    return this.#data?.isFull(JOBS_GROUP) === true;
   }
 
   /**
@@ -53,7 +53,7 @@ export class StateStore {
     const data = this.#data = await context.data.lead(partition, epoch);
     if (data === undefined || !await data.settled()) return undefined;
     return new Map(
-      data.entries(GROUP).map(([key, text]) => [key, RECORD.decode(JSON.parse(text))]),
+      data.entries(JOBS_GROUP).map(([key, text]) => [key, RECORD.decode(JSON.parse(text))]),
     );
   }
 
@@ -105,7 +105,9 @@ export class StateStore {
     const own = this.#latest;
     this.#batch = undefined;
     const slices = slicesOf(
-      [...batch].map(([key, value]) => [GROUP + key, JSON.stringify(RECORD.encode(value)) ?? null]),
+      [...batch].map((
+        [key, value],
+      ) => [JOBS_GROUP + key, JSON.stringify(RECORD.encode(value)) ?? null]),
     );
     this.#sliced = slices.length > 1 ? own : undefined;
     for (const slice of slices) {
