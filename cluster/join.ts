@@ -191,7 +191,7 @@ export async function listenAndJoin(
       ...(copies &&
         {
           minClusterSize: member.minClusterSize ?? 1,
-          advertiseAddr: await register(copies, port, signal),
+          advertiseAddr: await register(copies, port, logger, signal),
           discovery: copies.discovery(),
         }),
     }, { onClosed, direct: port.direct, keepAlive, route: copies && routeOf(copies, member) });
@@ -224,10 +224,19 @@ function findsPeers({ coordination, discovery }: ResolvedOptions): boolean {
 async function register(
   copies: LocalCopies,
   { server, advertiseAddr }: Port,
+  logger: ResolvedOptions["logger"],
   signal: AbortSignal | undefined,
 ): Promise<string> {
   const addr = await reachableAt(advertiseAddr, [], signal);
   await copies.register(splitHostPort(addr)!.host, server.port);
+  const other = await copies.otherEntryFile();
+  if (other !== undefined) {
+    logger.warn(
+      `${other} runs in this directory as a separate cluster, since it is another entry file, so the two share no data or jobs. ` +
+        'To join them, give one listen: "127.0.0.1:7946", the other listen: "127.0.0.1:7947", and both seeds: ["127.0.0.1:7946", "127.0.0.1:7947"]. ' +
+        "To keep them apart, give each its own 'clusterName'",
+    );
+  }
   return addr;
 }
 

@@ -6,6 +6,7 @@
  * survivors keep dialling the port of a copy that has gone, so other programs avoid it while any of
  * them runs. Only the process that has bound a port changes that port's files, so no lock is needed.
  * The second line of that file is the advertised address, which the machine may since have lost.
+ * The third identifies the project, and the fourth is the entry file.
  *
  * Without Unix sockets and file locks, `PROGRAM-PORT.pid` replaces the life sign and names the process.
  *
@@ -77,17 +78,34 @@ export class LocalCopies {
   /** Announces this member. It must hold the port until {@link close} has resolved. */
   async register(host: string, port: number): Promise<void> {
     this.#host = host;
-    const { directory, id } = this.#program;
+    const { directory, id, project, entryFile } = this.#program;
     const pathOf = (kind: string) => join(directory, `${id}-${port}.${kind}`);
     for (const { path } of (await this.#entries()).filter((one) => one.port === port)) {
       await rm(path, { force: true });
     }
-    await writeFile(pathOf("port"), `${globalThis.process.pid}\n${hostPort(host, port)}\n`, {
-      mode: 0o600,
-    });
+    const lines = [globalThis.process.pid, hostPort(host, port), project, entryFile, ""];
+    await writeFile(pathOf("port"), lines.join("\n"), { mode: 0o600 });
     const sign = await showLife(pathOf) ?? await writePidFile(pathOf("pid"));
     this.#own = { port, sign };
     await chmod(pathOf(sign.kind), 0o600);
+  }
+
+  /**
+   * Returns the entry file of another running program of this project, which has a cluster of its own.
+   * Call it after {@link register}, so that at least one of two simultaneous starts sees the other.
+   */
+  async otherEntryFile(): Promise<string | undefined> {
+    for (const entry of await this.#entries()) {
+      if (entry.program === this.#program.id || entry.kind === "port") continue;
+      const [, , project, entryFile] = await this.#linesOf(entry.program, entry.port);
+      if (project !== this.#program.project) continue;
+      if (await isRunning(entry).catch(() => false)) return entryFile;
+    }
+  }
+
+  async #linesOf(program: string, port: number): Promise<readonly string[]> {
+    const path = join(this.#program.directory, `${program}-${port}.port`);
+    return (await readFile(path, "utf8").catch(() => "")).split("\n");
   }
 
   /** Lists the advertised addresses of the running copies. */
@@ -128,9 +146,7 @@ export class LocalCopies {
 
   /** The address of a running copy. Those of release 0.5.0 or earlier record none. */
   async #addressOf(port: number): Promise<string | undefined> {
-    const { directory, id } = this.#program;
-    const text = await readFile(join(directory, `${id}-${port}.port`), "utf8").catch(() => "");
-    const [, addr = ""] = text.split("\n");
+    const [, addr = ""] = await this.#linesOf(this.#program.id, port);
     const host = splitHostPort(addr)?.host;
     if (!host) return undefined;
     trimOldest(this.#hosts.add(host), MAX_HOSTS);

@@ -33,3 +33,25 @@ it(
     assertEquals(await copy.discovery().discover(), [after]);
   },
 );
+
+it(
+  "finds another entry file only in its own project, and only while that runs",
+  needs("net", "read", "write", "env", "sys"),
+  async () => {
+    await using machine = new Machine();
+    await using server = await listen({ fetch: () => new Response() });
+    const [web, worker, unrelated] = [["a", "shop"], ["b", "shop"], ["c", "blog"]]
+      .map(([id, project]) =>
+        new LocalCopies({ directory: machine.tmp, id, project, entryFile: `/${id}.ts` })
+      );
+    await using _ = { [Symbol.asyncDispose]: () => web.close() };
+    await web.register("127.0.0.1", server.port);
+    assertEquals(await Promise.all([web, worker, unrelated].map((one) => one.otherEntryFile())), [
+      undefined,
+      "/a.ts",
+      undefined,
+    ]);
+    await web.close();
+    assertEquals(await worker.otherEntryFile(), undefined);
+  },
+);

@@ -76,6 +76,10 @@ describe("copies of a program", ALL, () => {
         assertNotEquals(other.addr, a.addr, "the survivors still dial that port");
         await formed(other);
       }
+      const warnings = [b, ...others].map(({ process }) =>
+        /(\w+)\.ts runs in this directory as a separate cluster.*seeds/.exec(process.output)?.[1]
+      );
+      assertEquals(warnings, [undefined, "server_main", undefined]);
 
       rmSync(folder, { recursive: true }); // as a cleaner of temporary files does
       await eventually(() => existsSync(folder) && readdirSync(folder).length === 8);

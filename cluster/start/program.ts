@@ -14,6 +14,9 @@ import { nodeCrypto } from "../../kit/node_crypto.ts";
 export interface Program {
   /** Equal for processes with the same working directory, entry file and cluster name. */
   readonly id: string;
+  /** Equal for processes with the same working directory and cluster name. */
+  readonly project: string;
+  readonly entryFile: string;
   /** Shared by all programs of this user, and closed to other users. */
   readonly directory: string;
 }
@@ -33,11 +36,17 @@ export async function identifyProgram(clusterName: string): Promise<Program> {
   if (!PERMISSIONS.every(isGranted)) {
     throw new Error("Deno lacks --allow-read, --allow-write, --allow-env or --allow-sys=uid");
   }
-  const identity = JSON.stringify([await realpath("."), await entryFile(), clusterName]);
+  const [workingDirectory, entry] = [await realpath("."), await entryFile()];
   return {
-    id: nodeCrypto().createHash("sha256").update(identity).digest("hex").slice(0, 16),
+    id: idOf([workingDirectory, entry, clusterName]),
+    project: idOf([workingDirectory, clusterName]),
+    entryFile: entry,
     directory: await privateDirectory(),
   };
+}
+
+function idOf(parts: readonly string[]): string {
+  return nodeCrypto().createHash("sha256").update(JSON.stringify(parts)).digest("hex").slice(0, 16);
 }
 
 async function entryFile(): Promise<string> {
