@@ -6,7 +6,7 @@
 import { Buffer } from "node:buffer";
 import { OPERATOR_PROTOCOL, type OperatorMessage } from "../cluster/member/operator/protocol.ts";
 import type { CommandRequest } from "./requests.ts";
-import { wordOf } from "../kit/pure/words.ts";
+import { shown, wordOf } from "../kit/pure/words.ts";
 import { timeout } from "../kit/scheduling/system_timeouts.ts";
 import { dialWithin } from "../transport/conn/dial_within.ts";
 import { http2 } from "../transport/http2.ts";
@@ -92,6 +92,8 @@ export async function connect<M extends object>(
 
 /** Sends commands to a member. */
 export class Operator {
+  /** Names the cluster for a prompt. */
+  subject: string = "the cluster";
   readonly #remote: Remote;
   readonly #options: ExecuteOptions;
 
@@ -107,11 +109,14 @@ export class Operator {
       timeoutMs: invocation.timeoutMs(timeoutSeconds),
     };
     const remote = new Remote(invocation);
-    const { self, members } = await remote.clusterStatus();
+    const { self, members, clusterName } = await remote.clusterStatus();
     if (members.find(({ name }) => name === self)?.says?.hearsMajority === false) {
       note([printable(`${self} reaches no majority, so its answer may be incomplete: see status`)]);
     }
-    return new Operator(remote, options);
+    const operator = new Operator(remote, options);
+    const name = clusterName === "" ? "" : ` ${shown(clusterName)}`;
+    operator.subject = `the cluster${name} at ${remote.endpoint.addr}`;
+    return operator;
   }
 
   /** Yields the results of a request. @throws {Failure} */

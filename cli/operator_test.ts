@@ -189,7 +189,14 @@ describe("the operator's commands", needs("net", "read", "write", "run", "env", 
       run(1, cluster, ["clear", "store", "ol", "--yes"]),
     ]);
     assertMatch(tasks.out, /\none +delayed +.* ago +in \d+ min.* 0 +"later"\n$/);
-    assertMatch(unconfirmed.err, /has 1 entry.*nothing was changed/s);
+    assertMatch(
+      unconfirmed.err,
+      /In the cluster .*at 127.0.0.1:\d+, the store "older" has 1 entry.*nothing was changed/s,
+    );
+    assertMatch(
+      (await run(1, cluster, ["clear", "queue", "old"])).err,
+      /kept results are deleted too; .* [1-9]/,
+    );
     await Promise.all([["store", "old"], ["queue", "old"], ["bullmq", "bull:old"]]
       .map((words) => run(0, cluster, ["clear", ...words, "--yes"])));
     const { inventory } = await (await cluster.api().request("/status")).json();

@@ -33,7 +33,7 @@ export async function clear(invocation: Invocation): Promise<Outcome> {
       `there is no ${subject}: the commands stores and queues list the names`,
     );
   }
-  note([printable(`The ${subject} has ${contents}.`)]);
+  note([printable(`In ${operator.subject}, the ${subject} has ${contents}.`)]);
   await confirm(invocation, "Delete its data permanently?");
   await operator.result({ type: "clear", target, name });
   if (invocation.has("json")) printJson({ cleared: target, name });
@@ -55,11 +55,11 @@ function contentsOf(inventory: Inventory, target: ClearTarget, name: string): st
     case "queue": {
       const queue = inventory.queues.find(isNamed);
       if (queue === undefined) return undefined;
-      const { waiting, delayed, failed, active, workers } = queue;
+      const { waiting, delayed, failed, active, workers, bytes, memoryBytes = bytes } = queue;
       const kept = active > 0 ? `, besides ${counted(active, "active task")} that will stay` : "";
-      return `${counted(workers, "worker")} and ${
-        counted(waiting + delayed + failed, "task")
-      }${kept}`;
+      const tasks = counted(waiting + delayed + failed, "task") + kept;
+      const results = `Any kept results are deleted too; with them it holds ${size(memoryBytes)}`;
+      return `${counted(workers, "worker")} and ${tasks}. ${results}`;
     }
     case "bullmq": {
       const queue = inventory.bullmqQueues?.find(isNamed);

@@ -93,6 +93,14 @@ describe("an operator", () => {
     assertEquals((await inventory()).queues, []);
   });
 
+  it("leaves a line in the member's log", SLOW, async () => {
+    const { members, run } = await clusterOf();
+    await run(clear("store", "carts"));
+    await run(clear("bullmq", "bull:mail"));
+    await assertRejects(() => run(clear("all", "a")), TypeError);
+    assertEquals(members.namesLogged("command clear"), ["carts", "bull:mail"]);
+  });
+
   it("cannot clear by an invalid name or type", SLOW, async () => {
     const { run } = await clusterOf();
     for (

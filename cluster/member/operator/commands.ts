@@ -67,12 +67,25 @@ export async function* execute(
       return;
     }
     case "clear":
-      await clear(request.target, request.name, context);
-      return;
+      return await clearAndLog(request, context);
     default:
       if (command !== undefined) return yield* command.run(request, context);
       throw new TypeError("The command is unknown: upgrade this member");
   }
+}
+
+/** The start is logged, since a member that crashes meanwhile has deleted a part. */
+async function clearAndLog(
+  { target, name }: OperatorRequest & { readonly type: "clear" },
+  context: OperatorContext,
+): Promise<void> {
+  const { logger } = context.runtime;
+  const clearing = clear(target, name, context);
+  logger.warn("an operator is deleting data with the command clear", { target, name });
+  await clearing.catch((error) => {
+    logger.warn("the operator's command clear was refused or interrupted", { target, name, error });
+    throw error;
+  });
 }
 
 function clear(target: string, name: string, context: OperatorContext): Promise<unknown> {
