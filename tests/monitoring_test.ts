@@ -8,7 +8,7 @@ import { fileURLToPath } from "node:url";
 import { assert, assertEquals } from "@std/assert";
 import { Cluster, memory } from "../mod.ts";
 import { queue } from "../cluster/services/messaging.ts";
-import { once } from "../cluster/services/objects/mod.ts";
+import { objects, once } from "../cluster/services/objects/mod.ts";
 import { needs } from "./_needs.ts";
 
 const path = (name: string) => fileURLToPath(new URL(`../docs/${name}`, import.meta.url));
@@ -39,6 +39,7 @@ async function scraped() {
   const store = a.store("carts", { maxBytes: 1_000_000 });
   await store.set("key", 1);
   const jobs = [a, b].map((member) => once(member, "report", "* * * * *", () => {}));
+  for (const member of [a, b]) objects(member, "cart", () => ({}));
   const mail = queue(a, "mail");
   mail.work(() => {});
   await mail.add(1);
@@ -51,6 +52,18 @@ async function scraped() {
   return await text(a) +
     (await text(b)).split("\n").filter((line) => line.includes("_job_")).join("\n");
 }
+
+/** The series that a healthy cluster has only with PostgreSQL, and with a served and a paused queue of BullMQ. */
+const HEALTHY_EXTRAS = [
+  ...["unsafe", "repairing", "loading"].map((state) => [`persist_${state}_partitions`, "0+0x20"]),
+  ["persist_commit_duration_seconds_sum", "0+1x20"],
+  ["persist_commit_duration_seconds_count", "0+100x20"],
+  ...[0, 1].flatMap((workers) => [
+    [`bullmq_jobs{queue="bull:${workers}",state="waiting"}`, "5+0x20"],
+    [`bullmq_workers{queue="bull:${workers}"}`, `${workers}+0x20`],
+    [`bullmq_paused{queue="bull:${workers}"}`, `${1 - workers}+0x20`],
+  ]),
+];
 
 /** What is different at the two members when an alert is due, in promtool's notation. */
 const faults: Record<string, [series: string, atA: string, atB?: string]> = {
@@ -79,6 +92,11 @@ const faults: Record<string, [series: string, atA: string, atB?: string]> = {
   ClusterLockWaitLong: ["lock_longest_wait_seconds", "0+60x20"],
   ClusterQueueTasksFailed: ['queue_tasks{queue="mail",state="failed"}', "0+0x20", "1+0x20"],
   ClusterQueueWithoutWorkers: ['queue_oldest_ready_age_seconds{queue="typo"}', "0+60x20"],
+  ClusterBullmqWithoutWorkers: ['bullmq_jobs{queue="bull:typo",state="waiting"}', "3+0x20"],
+  ClusterObjectCallsFailing: ['objects_failed_total{reason="timeout"}', "0+1x20"],
+  ClusterObjectWritesRefused: ["objects_refused_writes_total", "0+1x20"],
+  ClusterPersistenceIncomplete: ["persist_unsafe_partitions", "2+0x20"],
+  ClusterPersistenceSlow: ["persist_commit_duration_seconds_sum", "0+30x20"],
 };
 
 /** The bounds that release 0.5.0 had in the histograms that now have more. */
@@ -137,7 +155,7 @@ describe("alert rules and dashboards", { skip }, () => {
     const used = [rules, "monitoring/cluster-dashboard.json", "monitoring/node-dashboard.json"]
       .flatMap((file) => text(file).match(/\bcluster(kit)?_[a-z_]+/g)!);
     for (const name of used) {
-      assert(new RegExp(`${name.replace(/_bucket$/, "")}\\b`).test(known), name);
+      assert(new RegExp(`${name.replace(/_(bucket|sum|count)$/, "")}\\b`).test(known), name);
     }
   });
 
@@ -196,7 +214,7 @@ describe("alert rules and dashboards", { skip }, () => {
     const tests = [undefined, ...Object.keys(faults)].map((alert) => ({
       interval: "1m",
       input_series: ["a", "b"].flatMap((member, i) => {
-        const shown = new Map<string, string>(healthy);
+        const shown = new Map<string, string>([...healthy, ...HEALTHY_EXTRAS]);
         // A backlog is no fault while any member works on it.
         shown.set('queue_oldest_ready_age_seconds{queue="mail"}', "0+60x20");
         if (member === "b") shown.set('queue_workers{queue="mail"}', "0+0x20");

@@ -253,3 +253,62 @@ groups:
           summary: "Tasks of the queue {{ $labels.queue }} are ready, but no member works on it."
           description: >-
             Start the members that call work(), or check the queue's name where tasks are added.
+
+      - alert: ClusterBullmqWithoutWorkers
+        expr: |
+          sum by (job, queue) (clusterkit_bullmq_jobs{state=~"waiting|prioritized"}) > 0
+            unless sum by (job, queue) (clusterkit_bullmq_workers + clusterkit_bullmq_paused) > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $value }} jobs of the BullMQ queue {{ $labels.queue }} are ready, but it has no worker."
+          description: >-
+            Start the workers, and check that they use this cluster, and the queue's name and prefix.
+
+      - alert: ClusterObjectCallsFailing
+        expr: |
+          sum by (job, reason) (rate(clusterkit_objects_failed_total[2m])) > 0
+        for: 5m
+        labels:
+          severity: critical
+        annotations:
+          summary: "Calls to objects keep failing with {{ $labels.reason }}."
+          description: >-
+            They get no response from their objects. /cluster/health/detailed names missing kinds and members.
+
+      - alert: ClusterObjectWritesRefused
+        expr: |
+          sum by (job) (rate(clusterkit_objects_refused_writes_total[2m])) > 0
+        for: 5m
+        labels:
+          severity: critical
+        annotations:
+          summary: "Objects of {{ $labels.job }} cannot store their changes."
+          description: >-
+            Check the memory budget, and whether enough replicas are in sync.
+
+      - alert: ClusterPersistenceIncomplete
+        expr: |
+          max by (job) (
+            clusterkit_persist_unsafe_partitions + clusterkit_persist_repairing_partitions + clusterkit_persist_loading_partitions
+          ) > 0
+        for: 10m
+        labels:
+          severity: critical
+        annotations:
+          summary: "Partitions of {{ $labels.job }} have no complete copy in PostgreSQL, or are still loading."
+          description: >-
+            Do not restart all members. /cluster/health/detailed names the cause.
+
+      - alert: ClusterPersistenceSlow
+        expr: |
+          sum by (job) (rate(clusterkit_persist_commit_duration_seconds_sum[5m]))
+            / sum by (job) (rate(clusterkit_persist_commit_duration_seconds_count[5m])) > 0.25
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Commits of {{ $labels.job }} to PostgreSQL take {{ $value | humanizeDuration }} on average."
+          description: >-
+            Every persisted write waits that long. Check the database's load, locks and disk.
