@@ -73,7 +73,9 @@ function files() {
   return [
     MAIN,
     ...["// events.ts", "// topics.ts", "// bridge.ts"].map(block),
-    block("// cache.ts") + block("sessionMiddleware"),
+    // `bun --hot` evaluates the file again with the same globals.
+    block("// cache.ts").replace(/^Object\.defineProperty.*\n/m, "$&$&") +
+    block("sessionMiddleware"),
     chat("bun", "Bun.serve(", "server"),
     chat("elysia", "new Elysia()", "app.server"),
   ];
