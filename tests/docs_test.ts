@@ -87,11 +87,15 @@ const ELSEWHERE = [{
   file: "tasks/tools/vite.ts",
 }, {
   page: "docs/guides/adapters.md",
-  blocks: ["connect.ts", "throttling.module.ts", "auth.ts"],
+  blocks: ["connect.ts", "auth.ts"],
   file: "tasks/tools/limiters.ts",
 }, {
+  page: "docs/guides/nestjs.md",
+  blocks: ["cluster.module.ts", "// main.ts", "mail.module.ts", "throttling.module.ts"],
+  file: "tasks/tools/nest.ts",
+}, {
   page: "docs/guides/bullmq.md",
-  blocks: ["mail.module.ts", "board.mjs"],
+  blocks: ["board.mjs"],
   file: "tasks/tools/bullmq.ts",
 }, {
   page: "docs/reference/bullmq.md",

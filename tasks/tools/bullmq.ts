@@ -1,87 +1,14 @@
 /**
- * Checks of the manual's recipes for BullMQ: NestJS, Bull Board, Next.js and sandboxed processors.
+ * Checks of the manual's recipes for BullMQ: Bull Board, Next.js and sandboxed processors.
  *
  * @module
  */
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import { freePorts } from "../../tests/_free_ports.ts";
 import { runtime } from "../runtimes.ts";
-import { compile, READY, threeCopies } from "./copies.ts";
+import { READY, threeCopies } from "./copies.ts";
 import { codeBlock, type Project, until } from "./project.ts";
 import { get } from "./servers.ts";
-
-/** Each copy adds and runs jobs. One that gets SIGTERM completes its running job, and the others go on. */
-export async function nestBullmq(project: Project): Promise<void> {
-  project.copy("guides/bullmq.md", "mail.module.ts");
-  project.copy("guides/adapters.md", "connect.ts");
-  project.write(
-    "send.ts",
-    `export async function send({ to, ms = 0 }: { to: string; ms?: number }) {
-      console.log("sending to " + to);
-      await new Promise((next) => setTimeout(next, ms));
-      return "sent to " + to;
-    }`,
-  );
-  project.write(
-    "main.ts",
-    `import { BullModule, InjectFlowProducer, InjectQueue, OnQueueEvent, QueueEventsHost, QueueEventsListener } from "@nestjs/bullmq";
-    import { Body, Controller, Get, Module, Param, Post } from "@nestjs/common";
-    import { NestFactory } from "@nestjs/core";
-    import { FlowProducer, Queue } from "bullmq";
-    import { connect } from "./connect.js";
-    import { MailModule } from "./mail.module.js";
-    @Controller()
-    class Routes {
-      constructor(@InjectQueue("mail") readonly mail: Queue, @InjectFlowProducer("flows") readonly flows: FlowProducer) {}
-      @Post("job") async add(@Body() data: object) { return (await this.mail.add("job", data)).id; }
-      @Post("flow") async flow() {
-        const job = (to: string) => ({ name: to, queueName: "mail", data: { to } });
-        return (await this.flows.add({ ...job("parent"), children: [job("child")] })).job.id;
-      }
-      @Get("job/:id") async get(@Param("id") id: string) {
-        const job = await this.mail.getJob(id);
-        return job?.returnvalue + " " + job?.attemptsStarted;
-      }
-    }
-    @QueueEventsListener("mail")
-    class Events extends QueueEventsHost {
-      @OnQueueEvent("completed") completed({ returnvalue }: { returnvalue: string }) { console.log("event: " + returnvalue); }
-    }
-    @Module({
-      imports: [MailModule, BullModule.registerQueue({ name: "mail" }), BullModule.registerFlowProducer({ name: "flows" })],
-      controllers: [Routes],
-      providers: [Events],
-    })
-    class App {}
-    const app = await NestFactory.create(App, { logger: ["error"] });
-    await app.enableShutdownHooks().listen(process.env.PORT!, "127.0.0.1");
-    await app.get(Events).queueEvents.waitUntilReady();
-    ${READY}`,
-  );
-  await compile(project, "main.ts");
-  await using copies = await threeCopies(project, "main.js");
-  const [a, b, c] = copies;
-  const ranOnce = (copy: typeof a, id: string, to: string) =>
-    until(async () => (await copy.request("GET", `/job/${id}`)).text === `sent to ${to} 1`);
-  await ranOnce(b, (await a.request("POST", "/job", { body: { to: "ada" } })).text, "ada");
-  await ranOnce(c, (await b.request("POST", "/flow")).text, "parent");
-  for (const { program } of copies) await program.writes("out", "event: sent to parent");
-
-  const slow = await c.request("POST", "/job", { body: { to: "slow", ms: 3_000 } });
-  const runner = () => copies.find(({ program }) => program.output.includes("sending to slow"));
-  await until(runner);
-  const { program } = runner()!;
-  const survivor = copies.find((copy) => copy.program !== program)!;
-  program.signal("SIGTERM");
-  await program.ended;
-  assertEquals((await survivor.request("GET", `/job/${slow.text}`)).text, "sent to slow 1");
-  await ranOnce(
-    survivor,
-    (await survivor.request("POST", "/job", { body: { to: "bob" } })).text,
-    "bob",
-  );
-  for (const { program } of copies) assert(!/error/i.test(program.output), program.output);
-}
 
 /** The board of each copy shows and changes the same queue. */
 export async function bullBoard(project: Project): Promise<void> {

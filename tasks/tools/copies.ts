@@ -64,10 +64,22 @@ export async function threeCopies(
       },
     };
   }) as [Copy, Copy, Copy];
-  await Promise.all(copies.map(({ program }) => program.writes("out", "ready")));
+  await Promise.all(copies.map(({ program }) => program.writes("out", "ready\n")));
   return Object.assign(copies, {
     async [Symbol.asyncDispose]() {
       await Promise.all(copies.map(({ program }) => program.end()));
     },
   });
+}
+
+/** Sends requests at once, and counts the responses by status. */
+export async function statuses(
+  length: number,
+  send: (at: number) => Promise<{ readonly status: number }>,
+): Promise<Record<number, number>> {
+  const counts: Record<number, number> = {};
+  for (const { status } of await Promise.all(Array.from({ length }, (_, at) => send(at)))) {
+    counts[status] = (counts[status] ?? 0) + 1;
+  }
+  return counts;
 }

@@ -1,59 +1,11 @@
 /**
- * Checks of the adapters for `@nestjs/throttler`, Better Auth and rate-limiter-flexible, with those libraries.
+ * Checks of the adapters for Better Auth and rate-limiter-flexible, with those libraries.
  *
  * @module
  */
 import { assert, assertEquals, assertMatch } from "@std/assert";
-import { compile, READY, threeCopies } from "./copies.ts";
+import { compile, READY, statuses, threeCopies } from "./copies.ts";
 import type { Project } from "./project.ts";
-
-/** Sends requests at once, and counts the responses by status. */
-async function statuses(
-  length: number,
-  send: (at: number) => Promise<{ readonly status: number }>,
-): Promise<Record<number, number>> {
-  const counts: Record<number, number> = {};
-  for (const { status } of await Promise.all(Array.from({ length }, (_, at) => send(at)))) {
-    counts[status] = (counts[status] ?? 0) + 1;
-  }
-  return counts;
-}
-
-/** Exactly the limit passes three copies, and a route's own block outlasts its window and a crash. */
-export async function nestThrottler(project: Project): Promise<void> {
-  project.copy("guides/adapters.md", "connect.ts", "throttling.module.ts");
-  project.write(
-    "main.ts",
-    `import { Controller, Get, Module } from "@nestjs/common";
-    import { NestFactory } from "@nestjs/core";
-    import { Throttle } from "@nestjs/throttler";
-    import { connect } from "./connect.js";
-    import { ThrottlingModule } from "./throttling.module.js";
-    @Controller()
-    class Routes {
-      @Get("page") page() {}
-      @Throttle({ default: { limit: 2, ttl: 20_000, blockDuration: 600_000 } }) @Get("login") login() {}
-    }
-    @Module({ imports: [ThrottlingModule], controllers: [Routes] })
-    class App {}
-    await (await NestFactory.create(App, { logger: ["error"] })).listen(process.env.PORT!, "127.0.0.1");
-    ${READY}`,
-  );
-  await compile(project, "main.ts");
-  await using copies = await threeCopies(project, "main.js");
-  const [a, b, c] = copies;
-  assertEquals(await statuses(60, (at) => copies[at % 3]!.request("GET", "/page")), {
-    200: 10,
-    429: 50,
-  });
-  const header = async (copy: typeof a, name: string) =>
-    (await copy.request("GET", "/login")).headers.get(name);
-  assertEquals(await header(a, "x-ratelimit-reset"), "20");
-  assertEquals(await header(b, "x-ratelimit-remaining"), "0");
-  assertEquals(await header(c, "retry-after"), "600");
-  await c.program.end();
-  assertMatch((await header(a, "retry-after"))!, /^(5\d\d|600)$/);
-}
 
 /** A session holds on three copies and ends on all, a token is accepted once, and sign-ins are limited. */
 export async function betterAuth(project: Project): Promise<void> {

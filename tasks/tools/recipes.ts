@@ -6,12 +6,13 @@
 import process from "node:process";
 import { runtimePackages } from "../runtime_packages.ts";
 import { adapters, fastify, keyvSuite } from "./adapters.ts";
-import { bullBoard, nestBullmq, nextBullmq, oldBullmq, sandboxes } from "./bullmq.ts";
+import { bullBoard, nextBullmq, oldBullmq, sandboxes } from "./bullmq.ts";
 import { bullmqCopy, bullmqParity } from "./bullmq_redis.ts";
 import { haproxy } from "./haproxy.ts";
 import { bundles, logs, oldNode, packageShape, signals, tests, typescript } from "./libraries.ts";
-import { betterAuth, flexible, nestThrottler } from "./limiters.ts";
+import { betterAuth, flexible } from "./limiters.ts";
 import { manualExamples, manualPrograms } from "./manual.ts";
+import { nestBullmq, nestThrottler } from "./nest.ts";
 import {
   OLD_DENO_PACKAGES,
   oldest,
@@ -40,6 +41,8 @@ const NEST = [
   "@nestjs/common@12",
   "@nestjs/core@12",
   "@nestjs/platform-express@12",
+  "@nestjs/platform-socket.io@12",
+  "@nestjs/websockets@12",
   "reflect-metadata@0.2",
   "rxjs@7",
   ...TYPES,
@@ -109,7 +112,7 @@ export const RECIPES: Readonly<
   "bull-board": [bullBoard, "@bull-board/api@9", "@bull-board/express@9", "bullmq@6", "express@5"],
   "bullmq-parity": [bullmqParity, "bullmq@6", "ioredis"],
   "bullmq-copy": [bullmqCopy, "bullmq@6", "ioredis"],
-  "nest-throttler": [nestThrottler, ...NEST, "@nestjs/throttler@6"],
+  "nest-throttler": [nestThrottler, ...NEST, "@nestjs/throttler@6", "socket.io-client@4"],
   "better-auth": [betterAuth, ...TYPES, "better-auth@1"],
   flexible: [flexible, ...TYPES],
   saves: [
