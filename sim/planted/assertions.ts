@@ -97,8 +97,8 @@ export const assertedJobBugs: readonly ClusterBug[] = [
     "a run's token is at least",
     bug("run-token-ignores-epoch", "The tokens of a job start at 1.", [
       "cluster/services/jobs/core/runs.ts",
-      "Math.max(record.token + 1, epoch)",
-      "record.token + 1",
+      "Math.max(this.#lastToken + 1, epoch)",
+      "this.#lastToken + 1",
     ]),
   ),
 ];

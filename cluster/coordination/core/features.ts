@@ -134,6 +134,8 @@ const LEVELS = {
   addingVersions: 8,
   /** The control plane, the leaders of locks and the subscribers of channels refuse late requests. */
   requestOrder: 8,
+  /** The runs of a partition share one sequence of tokens, so a member can forget the last run of a disposed job. */
+  retiredRuns: 8,
 } as const;
 
 /** The name of a feature. */

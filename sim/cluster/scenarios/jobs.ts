@@ -1,4 +1,5 @@
 import { assertedJobBugs } from "../../planted/assertions.ts";
+import { DisposalsWorkload } from "../jobs/disposals.ts";
 import { JobsWorkload } from "../jobs/workload.ts";
 import type { Scenario } from "../scenario.ts";
 
@@ -7,7 +8,7 @@ import type { Scenario } from "../scenario.ts";
  * and progress after faults.
  */
 export const scenario: Scenario = {
-  workloads: (world) => [new JobsWorkload(world)],
+  workloads: (world) => [new JobsWorkload(world), new DisposalsWorkload(world)],
   bugs: [
     ...assertedJobBugs,
     {
@@ -80,6 +81,15 @@ export const scenario: Scenario = {
         file: "cluster/services/jobs/engine/runner.ts",
         search: "execution === undefined || newer !== 0",
         replace: "execution === undefined || newer !== 0 || execution.hold.hasEnded",
+      }],
+    },
+    {
+      name: "run-forgotten-before-commit",
+      what: "A member forgets the last run of a disposed job before its end is committed.",
+      patches: [{
+        file: "cluster/services/jobs/engine/retired_grants.ts",
+        search: 'retired.grant.kind === "duty"',
+        replace: "true",
       }],
     },
     {

@@ -43,6 +43,11 @@ export interface RunGrant extends Grant {
 
 export type AnyGrant = LockGrant | SingletonGrant | RunGrant;
 
+/** Orders the grants of one kind and partition. The result is positive if `a` was issued later. */
+export function compareGrants(a: SingletonGrant | RunGrant, b: SingletonGrant | RunGrant): number {
+  return a.epoch - b.epoch || a.token - b.token;
+}
+
 /**
  * How a grant ended. `declined`: it never started, and never will. `lost`: its session ended first.
  */

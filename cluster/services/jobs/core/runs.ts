@@ -3,6 +3,7 @@ import type { JobStatus } from "../../../../kit/pure/job_status.ts";
 import { type History, MAX_RUNS, runOf } from "./history.ts";
 import { type Assignment, isSameSchedule, type Plan } from "./declarations.ts";
 import { dueTimesBetween, type Schedule } from "./schedule.ts";
+import { Timetable } from "./timetable.ts";
 import { type Effect, type Replied, type RunGrant, type Saved, savedWithPrefix } from "./grant.ts";
 
 /** The outcomes of the runs of a job, in the whole cluster, since it was first declared. Each planned run is counted once. Frozen. */
@@ -95,18 +96,28 @@ export class Runs {
   readonly #options: RunsOptions;
   readonly #records: Map<string, JobRecord>;
   /** The next due time of each idle job. */
-  readonly #nextMs = new Map<string, number>();
+  readonly #nextMs = new Timetable();
+  /** The time at which each disposal can become final. */
+  readonly #finalMs = new Timetable();
+  /** The jobs whose disposal becomes final if its session turns out to be staying, by that session. */
+  readonly #unsettled = new Map<number, Set<string>>();
   #assigned: ReadonlyMap<string, Assignment> = new Map();
-  #deadline = Infinity;
+  /** All jobs share one sequence, on which `RetiredGrants` relies. */
+  #lastToken = 0;
   #effects: Effect[] = [];
 
   constructor(saved: Saved, options: RunsOptions) {
     this.#options = options;
     this.#records = savedWithPrefix<JobRecord>(saved, PREFIX);
+    for (const [name, { token, disposal }] of this.#records) {
+      this.#lastToken = Math.max(this.#lastToken, token);
+      if (disposal?.isFinal || disposal === undefined) continue;
+      this.#finalMs.set(name, disposal.atMs + SHUTDOWN_WINDOW_MS);
+    }
   }
 
   get deadline(): number {
-    return this.#deadline;
+    return Math.min(this.#nextMs.deadline, this.#finalMs.deadline);
   }
 
   /** Whether a job has a stored record. */
@@ -124,7 +135,7 @@ export class Runs {
     return [...this.#records].map(([name, record]) => {
       const { plan, counts, grant, runs = [], handledMs } = record;
       const nextMs = !this.#assigned.has(name) ? Infinity : this.#nextMs.get(name) ??
-        this.#options.scheduleOf(plan)(Math.max(handledMs, now));
+        this.#scheduleOf(name)(Math.max(handledMs, now));
       const current = grant && runOf(record, grant);
       return {
         name,
@@ -149,17 +160,18 @@ export class Runs {
   /** The jobs that a member declares. One that none does may have been removed from the program. */
   progress(now: number): readonly JobProgress[] {
     return [...this.#assigned.keys()].map((name) => {
-      const { plan, grant, again, handledMs, doneMs = 0 } = this.#records.get(name)!;
+      const { grant, again, handledMs, doneMs = 0 } = this.#records.get(name)!;
       const dueMs = again?.dueMs ?? this.#nextMs.get(name) ??
-        this.#options.scheduleOf(plan)(grant?.dueMs ?? handledMs);
+        this.#scheduleOf(name)(grant?.dueMs ?? handledMs);
       return { name, stats: this.stats(name), doneMs, overdueMs: Math.max(0, now - dueMs) };
     });
   }
 
-  /** Whether a session has a run, or may be given one. */
-  reliesOn(session: number): boolean {
-    return [...this.#records].some(([name, { grant }]) =>
-      grant?.session === session || this.#assigned.get(name)?.session === session
+  /** Whether a session has a run, or may be given one: of one job, or by default of any. */
+  reliesOn(session: number, job?: string): boolean {
+    return (job === undefined ? [...this.#records.keys()] : [job]).some((name) =>
+      this.#records.get(name)?.grant?.session === session ||
+      this.#assigned.get(name)?.session === session
     );
   }
 
@@ -180,9 +192,8 @@ export class Runs {
         for (const [name, { plan }] of input.jobs) this.#declare(name, plan, now);
         break;
       case "time":
-        if (now < this.#deadline) break;
-        this.#deadline = Infinity;
-        for (const name of [...this.#nextMs.keys()]) this.#schedule(name, now);
+        if (now < this.deadline) break;
+        for (const { name, dueMs } of this.#nextMs.takeDue(now)) this.#schedule(name, now, dueMs);
         this.#settleDisposals(now);
         break;
       case "run":
@@ -208,21 +219,25 @@ export class Runs {
   }
 
   #dispose(name: string, session: number, now: number): void {
+    this.#nextMs.delete(name);
     if (!this.#options.isStaying(session)) return;
     const record = this.#records.get(name)!;
     record.disposal = { session, atMs: now, token: record.token };
-    this.#deadline = Math.min(this.#deadline, now + SHUTDOWN_WINDOW_MS);
+    this.#finalMs.set(name, now + SHUTDOWN_WINDOW_MS);
     this.#save(name);
   }
 
   #settleDisposals(now: number): void {
-    for (const [name, record] of this.#records) {
-      const { disposal } = record;
-      if (disposal === undefined || disposal.isFinal) continue;
-      const finalMs = disposal.atMs + SHUTDOWN_WINDOW_MS;
-      if (now < finalMs) this.#deadline = Math.min(this.#deadline, finalMs);
-      else if (this.#options.isStaying(disposal.session)) {
-        record.disposal = { ...disposal, isFinal: true };
+    for (const { name } of this.#finalMs.takeDue(now)) {
+      const { session } = this.#records.get(name)!.disposal!;
+      this.#unsettled.set(session, (this.#unsettled.get(session) ?? new Set<string>()).add(name));
+    }
+    for (const [session, names] of this.#unsettled) {
+      if (!this.#options.isStaying(session)) continue;
+      this.#unsettled.delete(session);
+      for (const name of names) {
+        const record = this.#records.get(name)!;
+        record.disposal = { ...record.disposal!, isFinal: true };
         this.#save(name);
       }
     }
@@ -232,6 +247,9 @@ export class Runs {
   #resume(name: string, { session, token, isFinal }: Disposal, now: number): void {
     const record = this.#records.get(name)!;
     record.disposal = undefined;
+    this.#finalMs.delete(name);
+    this.#unsettled.get(session)?.delete(name);
+    if (this.#unsettled.get(session)?.size === 0) this.#unsettled.delete(session);
     if (token === record.token && (isFinal || this.#options.isStaying(session))) {
       record.handledMs = Math.max(record.handledMs, now);
       this.#nextMs.delete(name);
@@ -248,7 +266,12 @@ export class Runs {
     const record = this.#records.get(name);
     if (record?.disposal !== undefined) this.#resume(name, record.disposal, now);
     if (record === undefined) {
-      this.#records.set(name, { plan, handledMs: now, token: 0, counts: { ...NO_RUNS } });
+      this.#records.set(name, {
+        plan: { ...plan },
+        handledMs: now,
+        token: 0,
+        counts: { ...NO_RUNS },
+      });
       this.#save(name);
     } else if (JSON.stringify(record.plan) !== JSON.stringify(plan)) {
       // A new schedule has no missed runs.
@@ -256,7 +279,7 @@ export class Runs {
         const { latestMs } = dueTimesBetween(scheduleOf(plan), now - graceMs(), now);
         record.handledMs = Math.max(record.handledMs, latestMs - 1);
       }
-      record.plan = plan;
+      record.plan = { ...plan };
       this.#nextMs.delete(name);
       this.#save(name);
     } else if (record.handledMs > now + graceMs()) this.#warn(name, "ahead");
@@ -264,20 +287,15 @@ export class Runs {
   }
 
   /** Grants a run that is due, or records the next due time. */
-  #schedule(name: string, now: number): void {
+  #schedule(name: string, now: number, knownMs: number | undefined = this.#nextMs.get(name)): void {
     const record = this.#records.get(name)!;
-    const known = this.#nextMs.get(name);
     this.#nextMs.delete(name);
     if (record.grant !== undefined || !this.#assigned.has(name)) return;
     if (record.again !== undefined) return this.#issue(name, record.again, now);
-    const { scheduleOf, graceMs } = this.#options;
-    const next = scheduleOf(record.plan);
-    const nextMs = known ?? next(record.handledMs);
-    if (nextMs > now) {
-      this.#nextMs.set(name, nextMs);
-      this.#deadline = Math.min(this.#deadline, nextMs);
-      return;
-    }
+    const { graceMs } = this.#options;
+    const next = this.#scheduleOf(name);
+    const nextMs = knownMs ?? next(record.handledMs);
+    if (nextMs > now) return this.#nextMs.set(name, nextMs);
     if (now - nextMs <= graceMs()) {
       record.handledMs = nextMs;
       return this.#issue(name, { dueMs: nextMs, attempt: 1 }, now);
@@ -294,9 +312,10 @@ export class Runs {
     const record = this.#records.get(name)!;
     const { epoch } = this.#options;
     const { session } = this.#assigned.get(name)!;
-    const token = record.token = Math.max(record.token + 1, epoch);
+    this.#lastToken = Math.max(this.#lastToken + 1, epoch);
+    const token = record.token = this.#lastToken;
     assert(record.grant === undefined, "a job has one run at a time");
-    assert(!this.#nextMs.has(name), "a running job is not scheduled");
+    assert(this.#nextMs.get(name) === undefined, "a running job is not scheduled");
     assert(!(token < epoch), "a run's token is at least its leader epoch");
     record.again = undefined;
     record.grant = { kind: "job", name, session, epoch, token, ...run };
@@ -334,12 +353,18 @@ export class Runs {
    */
   #skip({ name, dueMs }: RunGrant, startedMs: number, tookMs: number): void {
     const record = this.#records.get(name)!;
-    const next = this.#options.scheduleOf(record.plan);
+    const next = this.#scheduleOf(name);
     const fromMs = startedMs - dueMs <= this.#options.graceMs() ? dueMs : startedMs;
     if (next(record.handledMs) <= fromMs) return;
     const { count, latestMs } = dueTimesBetween(next, record.handledMs, fromMs + tookMs);
     record.handledMs = latestMs;
     this.#count(name, "skipped", count);
+  }
+
+  /** A parsed schedule lives as long as its plan, so a record, which is permanent, shares its plan with nothing. */
+  #scheduleOf(name: string): Schedule {
+    const plan = this.#assigned.get(name)?.plan ?? { ...this.#records.get(name)!.plan };
+    return this.#options.scheduleOf(plan);
   }
 
   #count(name: string, what: keyof JobRecord["counts"], count: number): void {

@@ -16,16 +16,14 @@ const PREFIX = "duty ";
 export const LAST_TOKEN = "duties";
 
 /**
- * The singletons of one partition. The first term that the leader grants itself uses the
- * leader epoch as its token and ends with the leadership, so it needs no write. Every other term is
- * stored, and the next leader waits for it.
+ * The singletons of one partition. A term that the leader grants itself uses the leader epoch as its
+ * token and ends with the leadership, so it needs no write. That stops once a term has ended or a
+ * higher token is issued. Every other term is stored, and the next leader waits for it.
  */
 export class Singletons {
   readonly #epoch: number;
   readonly #leaderSession: number;
   readonly #grants: Map<string, SingletonGrant>;
-  /** Names that have already used the leader epoch as their token. */
-  readonly #usedEpochToken = new Set<string>();
   #sessions: ReadonlyMap<string, number> = new Map();
   #lastToken: number;
 
@@ -47,6 +45,8 @@ export class Singletons {
         const { grant, outcome } = input;
         if (outcome === "busy") return [this.#offer(grant)];
         this.#grants.delete(grant.name);
+        // The name may be declared again, and its next token must be higher.
+        this.#lastToken = Math.max(this.#lastToken, grant.token);
         const deletion: Effect = { type: "save", key: PREFIX + grant.name, value: undefined };
         return [...grant.token === grant.epoch ? [] : [deletion], ...this.#issue(grant.name)];
       }
@@ -57,10 +57,8 @@ export class Singletons {
     const session = this.#sessions.get(name);
     if (session === undefined || this.#grants.has(name)) return [];
     const epoch = this.#epoch;
-    const needsNoWrite = session === this.#leaderSession && epoch > this.#lastToken &&
-      !this.#usedEpochToken.has(name);
-    if (needsNoWrite) this.#usedEpochToken.add(name);
-    else this.#lastToken = Math.max(this.#lastToken, epoch) + 1;
+    const needsNoWrite = session === this.#leaderSession && epoch > this.#lastToken;
+    if (!needsNoWrite) this.#lastToken = Math.max(this.#lastToken, epoch) + 1;
     const token = needsNoWrite ? epoch : this.#lastToken;
     const grant: SingletonGrant = { kind: "duty", name, session, epoch, token };
     assert(!this.#grants.has(name), "a singleton has one grant at a time");

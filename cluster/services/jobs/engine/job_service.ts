@@ -32,6 +32,7 @@ import {
   type LeaderRequest,
   leaderTimeoutError,
 } from "./messages.ts";
+import { RetiredGrants } from "./retired_grants.ts";
 import { Runner, type Work } from "./runner.ts";
 import { Timeouts } from "../../../../kit/scheduling/timeouts.ts";
 
@@ -76,12 +77,14 @@ export class JobService {
 
   constructor(context: DataContext) {
     this.#context = context;
-    setMaxListeners(0, this.#closed.signal);
+    const { signal } = this.#closed;
+    setMaxListeners(0, signal);
     this.#sessions = new SessionRpc(context);
     this.#timeouts = new Timeouts(context.clock);
     this.#grants = new Grants(context, this.#timeouts, this.#warn);
-    this.#lockWaits = new LockWaits({ context, warn: this.#warn, signal: this.#closed.signal });
-    this.#runner = new Runner(context, this.#grants);
+    this.#lockWaits = new LockWaits({ context, warn: this.#warn, signal });
+    const retired = new RetiredGrants({ context, sessions: this.#sessions, signal });
+    this.#runner = new Runner(context, this.#grants, retired);
     this.#schedulers = new Schedulers({
       context,
       sessions: this.#sessions,

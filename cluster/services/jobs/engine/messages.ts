@@ -67,7 +67,8 @@ export type LeaderRequest =
   | SessionUpdate
   | LeaseRequest
   | { readonly type: "claim"; readonly name: string } & Claim
-  | { readonly type: "reliesOn"; readonly session: number }
+  /** Whether a session has a run, or may be given one. From protocol level 8, `name` limits that to one job. */
+  | { readonly type: "reliesOn"; readonly session: number; readonly name?: string }
   /** Protocol level 2: `true` if the ticket waits for a holder; otherwise retry until it is granted. */
   | { readonly type: "isBlocked"; readonly session: number; readonly id: number }
   /** Protocol level 2: starts a run of a job now. */

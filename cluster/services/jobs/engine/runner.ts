@@ -6,8 +6,15 @@ import { listed, shown, wordOf } from "../../../../kit/pure/words.ts";
 import { pauseAtMost } from "../../../../kit/scheduling/clock_waits.ts";
 import { scheduleOf } from "./cron.ts";
 import type { Declaration } from "../core/declarations.ts";
-import type { GrantOutcome, Reply, RunGrant, SingletonGrant } from "../core/grant.ts";
+import {
+  compareGrants,
+  type GrantOutcome,
+  type Reply,
+  type RunGrant,
+  type SingletonGrant,
+} from "../core/grant.ts";
 import { type Grants, type HeldGrant, KIND_LABELS } from "./grants.ts";
+import type { RetiredGrants } from "./retired_grants.ts";
 
 /** The code of a job or singleton. */
 export interface Work {
@@ -51,13 +58,15 @@ export function keyOf({ kind, name }: Pick<Declaration, "kind" | "name">): strin
 export class Runner {
   readonly #context: MemberContext;
   readonly #grants: Grants;
+  readonly #retired: RetiredGrants;
   readonly #works = new Map<string, Work & { readonly declaration: Declaration }>();
   readonly #executions = new Map<string, Execution>();
   readonly #cancelTimeouts = new Set<() => void>();
 
-  constructor(context: MemberContext, grants: Grants) {
+  constructor(context: MemberContext, grants: Grants, retired: RetiredGrants) {
     this.#context = context;
     this.#grants = grants;
+    this.#retired = retired;
   }
 
   /** Whether a job or singleton is running. */
@@ -86,10 +95,12 @@ export class Runner {
   add(declaration: Declaration, work: Work): () => void {
     const key = keyOf(declaration);
     this.#works.set(key, { ...work, declaration });
+    if (declaration.kind === "job") this.#retired.keepRun(declaration.name);
     return () => {
       this.#works.delete(key);
       const execution = this.#executions.get(key);
       if (execution?.grant.kind === "duty") stop(execution);
+      this.#retireIfDisposed(key);
     };
   }
 
@@ -97,8 +108,11 @@ export class Runner {
   offered(partition: number, grant: SingletonGrant | RunGrant): Promise<Reply> | Reply | null {
     const key = keyOf(grant);
     let execution = this.#executions.get(key);
+    if (execution === undefined && this.#retired.covers(partition, grant)) {
+      return { outcome: "declined" };
+    }
     const newer = execution?.grant.session === grant.session
-      ? grant.epoch - execution.grant.epoch || grant.token - execution.grant.token
+      ? compareGrants(grant, execution.grant)
       : 1;
     if (newer < 0) return { outcome: "lost" };
     if (execution === undefined || newer !== 0) {
@@ -107,8 +121,10 @@ export class Runner {
       }
       const hold = this.#grants.take(partition, grant);
       const stop = new AbortController();
-      const ended = this.#run(grant, hold, stop.signal)
-        .then((outcome) => this.#grants.release(hold, outcome));
+      const ended = this.#run(grant, hold, stop.signal).then((outcome) => {
+        this.#grants.release(hold, outcome);
+        this.#retireIfDisposed(key);
+      });
       this.#executions.set(key, execution = { grant, hold, ended, stop });
     }
     if (grant.kind === "duty" && grant.stop === true) stop(execution);
@@ -127,6 +143,15 @@ export class Runner {
   /** Cancels the timers, which would keep the process alive. */
   close(): void {
     for (const cancel of this.#cancelTimeouts) cancel();
+  }
+
+  #retireIfDisposed(key: string): void {
+    const execution = this.#executions.get(key);
+    if (this.#works.has(key) || !execution?.hold.hasEnded) return;
+    const forget = (): void => {
+      if (this.#executions.get(key) === execution) this.#executions.delete(key);
+    };
+    this.#retired.add({ partition: execution.hold.partition, grant: execution.grant, forget });
   }
 
   #isHung({ grant, hold }: Execution): boolean {

@@ -145,7 +145,7 @@ export class Scheduler {
         return outcome === "undeclared" && mayBeDeclared ? null : outcome;
       }
       case "reliesOn":
-        return this.#runs.reliesOn(request.session);
+        return this.#runs.reliesOn(request.session, request.name);
       case "isBlocked":
         return this.#isBlocked(request);
       case "renew":

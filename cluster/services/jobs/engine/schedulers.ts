@@ -105,7 +105,12 @@ export class Schedulers {
   #declare(led: LedPartition, { session, number, declarations }: SessionUpdate): void {
     if (declarations === undefined || this.#options.sessions.hasEnded(session)) return;
     if (number <= (led.declared.get(session)?.number ?? 0)) return;
-    declarations = declarations.filter((declaration) => this.#canParse(declaration));
+    // An update repeats all declarations. The known ones keep their parsed schedules.
+    const known = new Map(
+      led.declared.get(session)?.declarations.map((one) => [JSON.stringify(one), one]),
+    );
+    declarations = declarations.map((one) => known.get(JSON.stringify(one)) ?? one)
+      .filter((declaration) => this.#canParse(declaration));
     led.declared.set(session, { number, declarations });
     this.#assign(led);
   }
