@@ -32,6 +32,8 @@ export function manualFiles() {
     "adapters/rate-limit/README.md",
     "cluster/coordination/README.md",
     "cluster/services/queues/README.md",
+    "cluster/store/README.md",
+    "cluster/thread/README.md",
     "sim/README.md",
     "transport/README.md",
     ...filesIn("docs/"),
