@@ -193,15 +193,8 @@ export function clientOf(
     objects: (kind) => dataFor("use objects").objects(kind),
     queue: (name, options) => dataFor("use a queue").queue(name, options),
     channel: (name) => dataFor("use a channel").channel(name),
-    async exclusive<R>(
-      name: string,
-      work: (lock: Held) => R,
-      options?: Parameters<ClientData["exclusive"]>[2],
-    ) {
-      return await dataFor("take a lock").exclusive(name, work, options) as Awaited<
-        R
-      >;
-    },
+    exclusive: async <R>(name: string, work: (lock: Held) => R, options?: object) =>
+      await dataFor("take a lock").locks.exclusive(name, work, options) as Awaited<R>,
     close,
     [Symbol.asyncDispose]: close,
   };

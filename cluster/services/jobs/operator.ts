@@ -3,7 +3,7 @@ import { CALL_TIMEOUT_MS } from "../../coordination/core/timing.ts";
 import type { CommandContext } from "../../member/service.ts";
 import type { ManualRun } from "./core/runs.ts";
 import { jobServiceOf } from "./engine/job_service.ts";
-import { leaderTimeoutError } from "./engine/messages.ts";
+import { leaderTimeoutError } from "./messages.ts";
 
 /** Starts a run of a job. */
 export interface RunJob {

@@ -1,5 +1,5 @@
 import type { ServiceRequest } from "../../member/relay/protocol.ts";
-import type { LeaseRequest } from "./engine/messages.ts";
+import type { LeaseRequest } from "./messages.ts";
 
 /** A client's request. The result is the JSON of a `LeaseResponse`. */
 export interface LockRequest extends ServiceRequest {

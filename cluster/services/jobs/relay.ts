@@ -11,7 +11,7 @@ import { upgradePending } from "../../coordination/protocol.ts";
 import { assertName } from "./core/names.ts";
 import { MAX_LEASE_MS, MIN_LEASE_MS } from "./core/ticket_leases.ts";
 import { JOB_CALLS } from "./engine/endpoint.ts";
-import { leaderTimeoutError, type LeaseRequest, type LeaseResponse } from "./engine/messages.ts";
+import { leaderTimeoutError, type LeaseRequest, type LeaseResponse } from "./messages.ts";
 import { assertRange } from "../../../kit/pure/arguments.ts";
 import type { RequestOrder } from "../../../kit/pure/request_order.ts";
 import type { StoreHost } from "../../store/caller/member.ts";

@@ -11,7 +11,7 @@ import type { CallOptions } from "../../../../kit/calls.ts";
 import { misuse } from "../../../../kit/pure/options.ts";
 import type { Declaration } from "../core/declarations.ts";
 import { assertName } from "../core/names.ts";
-import { fullError, type LeaderRequest, leaderTimeoutError } from "../engine/messages.ts";
+import { fullError, type LeaderRequest, leaderTimeoutError } from "../messages.ts";
 import { keyOf, type Work } from "../engine/runner.ts";
 import { JOB_CALLS } from "../engine/endpoint.ts";
 import { untilAborted } from "../../../../kit/scheduling/clock_waits.ts";

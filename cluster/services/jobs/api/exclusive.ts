@@ -1,15 +1,7 @@
 import type { Cluster } from "../../../cluster.ts";
 import type { Held } from "../../../coordination/leaderships.ts";
 import type { CallOptions } from "../../../../kit/calls.ts";
-import { assertKnown } from "../../../../kit/pure/options.ts";
-import { assertName } from "../core/names.ts";
-import { consensusInternals } from "./access.ts";
-import { assertBoolean, assertFunction } from "../../../../kit/pure/arguments.ts";
-import { JOB_CALLS } from "../engine/endpoint.ts";
-
-const ACTION = "take a lock";
-const REFUSED = /* @__PURE__ */ Promise.resolve(undefined);
-const newIds = (): { last: number } => ({ last: 0 });
+import { locksOf } from "./session_tickets.ts";
 
 /** Options of {@link exclusive}. */
 export interface ExclusiveOptions extends CallOptions {
@@ -85,31 +77,5 @@ export async function exclusive<R>(
   work: (lock: Held) => R,
   options: ExclusiveOptions = {},
 ): Promise<Awaited<R> | undefined> {
-  const { running, waiting, early, part } = consensusInternals(cluster, ACTION);
-  assertName(ACTION, name);
-  assertFunction(ACTION, "work", work);
-  assertKnown(ACTION, options, ["signal", "ifAvailable"]);
-  const { signal, ifAvailable = false } = options;
-  assertBoolean(ACTION, "ifAvailable", ifAvailable);
-  if (early.isHolding) {
-    return await early.hold(() => exclusive(cluster, name, work, options), options);
-  }
-  const engine = running(ACTION);
-  const jobs = engine.connect(JOB_CALLS);
-  const ids = part("lock ids", newIds);
-  for (;;) {
-    const id = ++ids.last;
-    const held = await waiting(
-      jobs.lock(id, cluster.partition(name), name, ifAvailable, { signal }),
-    );
-    if (held === undefined) return await waiting(engine.pacer.pace(REFUSED, signal));
-    try {
-      await waiting(engine.pacer.start(signal));
-      signal?.throwIfAborted();
-      if (!engine.isRevoked(held)) return await work(held);
-    } finally {
-      engine.revoke(held);
-      jobs.unlock(id);
-    }
-  }
+  return await locksOf(cluster).exclusive(name, work, options);
 }

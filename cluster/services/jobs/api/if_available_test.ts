@@ -4,7 +4,7 @@ import { describe, it } from "node:test";
 import { engineInternalsOf } from "../../../member/internals.ts";
 import { type Cluster, ClusterError } from "../../../mod.ts";
 import { jobServiceOf } from "../engine/job_service.ts";
-import type { JobsRequest } from "../engine/messages.ts";
+import type { JobsRequest } from "../messages.ts";
 import { elapse, Members, SLOW } from "./_harness.ts";
 import { exclusive, memberOnly } from "../../../../tests/support/callers.ts";
 

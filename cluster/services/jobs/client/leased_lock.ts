@@ -10,7 +10,7 @@ import { ClusterError, isOutage } from "../../../coordination/errors.ts";
 import { LazyHeld } from "../../../coordination/lazy_held.ts";
 import type { Held } from "../../../coordination/leaderships.ts";
 import type { ServiceEnvironment } from "../../../member/client_service.ts";
-import { MAX_LEASED_TICKETS } from "../../jobs/core/ticket_leases.ts";
+import { MAX_LEASED_TICKETS } from "../core/ticket_leases.ts";
 import {
   backoffMs,
   fullError,
@@ -18,12 +18,12 @@ import {
   type LeaseRequest,
   type LeaseResponse,
   LOCK_LOST,
-} from "../../jobs/engine/messages.ts";
+} from "../messages.ts";
 import { LazyAbort } from "../../../../kit/lazy_abort.ts";
 import { pause, pauseAtMost } from "../../../../kit/scheduling/clock_waits.ts";
 import { CALL_TIMEOUT_MS, usableMs } from "../../../coordination/core/timing.ts";
+import { ACTION } from "../lock_handle.ts";
 
-export const ACTION = "take a lock";
 const RENEWALS_PER_LEASE = 10;
 /** Polled, because a suspend shows only in the wall clock, which timers do not follow. */
 const CHECK_INTERVAL_MS = 100;

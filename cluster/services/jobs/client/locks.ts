@@ -1,21 +1,16 @@
 import { setMaxListeners } from "node:events";
 import { MIN_CLIENT_SESSION } from "../../../coordination/core/sessions/client_sessions.ts";
 import { ClusterError } from "../../../coordination/errors.ts";
-import type { Held } from "../../../coordination/leaderships.ts";
-import { assertName } from "../../jobs/core/names.ts";
-import { MAX_LEASE_MS, MIN_LEASE_MS } from "../../jobs/core/ticket_leases.ts";
-import {
-  assertBoolean,
-  assertFunction,
-  assertOptions,
-  assertRange,
-} from "../../../../kit/pure/arguments.ts";
+import { MAX_LEASE_MS, MIN_LEASE_MS } from "../core/ticket_leases.ts";
+import { assertOptions, assertRange } from "../../../../kit/pure/arguments.ts";
 import { within } from "../../../../kit/scheduling/clock_waits.ts";
 import { StoppedError } from "../../../../kit/stopped_error.ts";
-import { ACTION, LeasedLock, type LockEnvironment } from "./leased_lock.ts";
+import { ACTION, type GrantedTicket, type TicketSource } from "../lock_handle.ts";
+import { LeasedLock, type LockEnvironment } from "./leased_lock.ts";
 import type { ClientExclusiveOptions } from "./types.ts";
 
 const DEFAULT_LEASE_MS = 30_000;
+const LEASE_RANGE = { type: "integer", min: MIN_LEASE_MS, max: MAX_LEASE_MS } as const;
 /** Each call that waits keeps a long poll. */
 const MAX_CALLS = 1_000;
 /** How long a call or a closing client waits for a release. */
@@ -27,8 +22,8 @@ interface Call {
   readonly released: Promise<void>;
 }
 
-/** The locks of one client. */
-export class ClientLocks {
+/** The tickets of one client, each with a lease of its own. */
+export class ClientLocks implements TicketSource<ClientExclusiveOptions> {
   readonly #environment: LockEnvironment;
   readonly #session: number;
   readonly #calls = new Set<Call>();
@@ -43,23 +38,13 @@ export class ClientLocks {
     setMaxListeners(0, this.#stopped.signal);
   }
 
-  /** See `client.exclusive()`. */
-  async exclusive<R>(
-    name: string,
-    work: (lock: Held) => R,
-    options: ClientExclusiveOptions = {},
-  ): Promise<Awaited<R> | undefined> {
-    assertName(ACTION, name);
-    assertFunction(ACTION, "work", work);
+  assertOptions(options: ClientExclusiveOptions): void {
     assertOptions(ACTION, options, ["signal", "ifAvailable", "leaseMs"]);
+    if (options.leaseMs !== undefined) assertRange(ACTION, "leaseMs", options.leaseMs, LEASE_RANGE);
+  }
+
+  async take(name: string, options: ClientExclusiveOptions): Promise<GrantedTicket | undefined> {
     const { signal, ifAvailable = false, leaseMs = DEFAULT_LEASE_MS } = options;
-    assertBoolean(ACTION, "ifAvailable", ifAvailable);
-    assertRange(ACTION, "leaseMs", leaseMs, {
-      type: "integer",
-      min: MIN_LEASE_MS,
-      max: MAX_LEASE_MS,
-    });
-    signal?.throwIfAborted();
     this.#assertOpen();
     const ticket = { name, session: this.#session, id: ++this.#lastId };
     const lock = new LeasedLock(this.#environment, ticket, leaseMs);
@@ -69,17 +54,19 @@ export class ClientLocks {
     const abort = (): void => waiting.abort(signal!.reason);
     signal?.addEventListener("abort", abort);
     this.#calls.add(call);
-    let isDecided = false;
+    const end = (): Promise<void> =>
+      lock.release(this.#stopped.signal).then(() => resolve(void this.#calls.delete(call)));
+    // A script that exits next would otherwise keep the lock for its lease.
+    const release = () => within(this.#environment.clock, RELEASE_TIMEOUT_MS, end());
     try {
       const held = await lock.acquire(ifAvailable, waiting.signal, this.#enqueue(name, lock));
-      waiting.signal.throwIfAborted();
-      isDecided = true;
-      return held && await work(held);
+      if (held === undefined) return void await release();
+      return { held, release, isLost: () => waiting.signal.aborted };
+    } catch (error) {
+      void end();
+      throw error;
     } finally {
       signal?.removeEventListener("abort", abort);
-      void lock.release(this.#stopped.signal).then(() => resolve(void this.#calls.delete(call)));
-      // A script that exits next would otherwise keep the lock for its lease.
-      if (isDecided) await within(this.#environment.clock, RELEASE_TIMEOUT_MS, released);
     }
   }
 

@@ -4,12 +4,12 @@ import { describe, it } from "node:test";
 import { relayLock } from "../relay.ts";
 import { gatherInventory } from "../../../member/monitoring/inventory/gather.ts";
 import { ClusterError } from "../../../coordination/errors.ts";
-import { Members, SLOW } from "../../jobs/api/_harness.ts";
-import { placementKeyOf } from "../../../member/backup/stored_formats.ts";
-import { RETENTION_MS } from "../../jobs/core/client_sequences.ts";
+import { Members, SLOW } from "../api/_harness.ts";
+import { JOB_KEYS } from "../stored_format.ts";
+import { RETENTION_MS } from "../core/client_sequences.ts";
 import { groupOf } from "../../../store/core/keys.ts";
-import { StateStore } from "../../jobs/engine/state_store.ts";
-import { exclusive } from "../../jobs/mod.ts";
+import { StateStore } from "../engine/state_store.ts";
+import { exclusive } from "../mod.ts";
 import { SILENT } from "../../../../kit/logger.ts";
 import { pause, untilAborted, within } from "../../../../kit/scheduling/clock_waits.ts";
 import { Pacer } from "../../../../kit/scheduling/pacer.ts";
@@ -18,6 +18,7 @@ import { assertRefused, range } from "../../../store/_harness.ts";
 import { runtimeOf } from "../../../store/wal/_harness.ts";
 import { needs } from "../../../../tests/_needs.ts";
 import { createClient, StoppedError } from "../../../client/mod.ts";
+import { LockHandle } from "../lock_handle.ts";
 import { ClientLocks } from "./locks.ts";
 import { ClientOrder } from "../../../member/relay/order.ts";
 
@@ -36,7 +37,7 @@ function clientOf(timekeeper, via = timekeeper) {
   const { clock, wallMs, random, defer } = runtimeOf(timekeeper);
   const link = { via, suspendedMs: 0, send: (request, ms) => relay(link.via, request, ms) };
   const order = new ClientOrder(`client${++clients}`);
-  const locks = new ClientLocks({
+  const tickets = new ClientLocks({
     clock,
     wallMs: () => wallMs() + link.suspendedMs,
     random,
@@ -53,8 +54,9 @@ function clientOf(timekeeper, via = timekeeper) {
       return response ?? Promise.reject(new ClusterError("unreachable", "no response"));
     },
   });
+  const locks = new LockHandle(tickets);
   const take = (work, options) => locks.exclusive(NAME, work, { leaseMs, ...options });
-  return { locks, link, take, clock };
+  return { locks, tickets, link, take, clock };
 }
 
 const memberOf = (member) => ({ take: (work, options) => exclusive(member, NAME, work, options) });
@@ -179,7 +181,7 @@ describe("a client's lock", SLOW, () => {
     const { entries } = runtimeOf(b).data.replica(b.partition(NAME));
     const records = () =>
       entries.keysOf(groupOf("jobs")).filter((key) => key.includes("lock-client"));
-    assertEquals(records().map(placementKeyOf), [undefined], "no backup has it");
+    assertEquals(records().map(JOB_KEYS.placementKeyOf), [undefined], "no backup has it");
     await members.world.advance(RETENTION_MS + 30_000);
     assertEquals(records(), []);
   });
@@ -295,14 +297,14 @@ describe("a client's lock", SLOW, () => {
     const heeding = client.take(({ signal }) => untilAborted(signal).then(() => signal.reason));
     const waiting = hold(client);
     await members.world.advance(100);
-    await members.finish(client.locks.stop());
+    await members.finish(client.tickets.stop());
     assert(await heeding instanceof StoppedError);
     for (const call of [waiting, hold(client)]) await assertRejects(() => call.done, StoppedError);
     assert(await isFree());
 
     const other = clientOf(a), ignoring = hold(other);
     await members.until(() => ignoring.held);
-    await members.finish(other.locks.stop());
+    await members.finish(other.tickets.stop());
     assertEquals([ignoring.held.signal.aborted, await isFree()], [true, undefined]);
     await members.world.advance(leaseMs);
     assert(await isFree());

@@ -1,11 +1,13 @@
 import type { ServiceClient } from "../../../member/client_service.ts";
+import { LockHandle } from "../lock_handle.ts";
 import type { LockRequest } from "../protocol.ts";
 import { ClientLocks } from "./locks.ts";
+import type { ClientExclusiveOptions } from "./types.ts";
 
 /** The client's half of locks. */
 export function openLocks(
   { environment, leases, order, drains }: ServiceClient<LockRequest>,
-): Pick<ClientLocks, "exclusive"> {
+): { readonly locks: LockHandle<ClientExclusiveOptions> } {
   const locks = new ClientLocks({
     ...environment,
     async request(request, timeoutMs) {
@@ -14,5 +16,5 @@ export function openLocks(
     },
   });
   drains.add(() => locks.stop());
-  return { exclusive: (name, work, options) => locks.exclusive(name, work, options) };
+  return { locks: new LockHandle(locks) };
 }

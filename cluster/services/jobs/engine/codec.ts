@@ -7,7 +7,7 @@
 import { fields, type Renaming } from "../../../../kit/pure/renaming.ts";
 import type { AnyGrant } from "../core/grant.ts";
 import type { JobRecord } from "../core/runs.ts";
-import type { JobsRequest } from "./messages.ts";
+import type { JobsRequest } from "../messages.ts";
 
 const NAMES = { epoch: "reign", grant: "turn" } as const;
 const GRANT = fields<AnyGrant>({ epoch: NAMES.epoch });

@@ -10,7 +10,7 @@ import { untilAborted } from "../../../../kit/scheduling/clock_waits.ts";
 import type { DataContext } from "../../../store/partition_data.ts";
 import type { Declaration } from "../core/declarations.ts";
 import { type HeldLock, type JobService, jobServiceOf } from "./job_service.ts";
-import type { LeaderRequest } from "./messages.ts";
+import type { LeaderRequest } from "../messages.ts";
 import type { Work } from "./runner.ts";
 
 export const JOB_CALLS: Endpoint<JobEndpoint> = {

@@ -5,7 +5,7 @@ import type { Held } from "../../../coordination/leaderships.ts";
 import { LazyAbort } from "../../../../kit/lazy_abort.ts";
 import type { SchedulerOptions } from "./scheduler.ts";
 import type { AnyGrant, GrantOutcome, Reply } from "../core/grant.ts";
-import { LOCK_LOST } from "./messages.ts";
+import { LOCK_LOST } from "../messages.ts";
 import type { Timeouts } from "../../../../kit/scheduling/timeouts.ts";
 import { LazyHeld } from "../../../coordination/lazy_held.ts";
 

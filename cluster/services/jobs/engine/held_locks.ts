@@ -1,6 +1,6 @@
 import { within } from "../../../../kit/scheduling/clock_waits.ts";
 import type { LockGrant } from "../core/grant.ts";
-import { backoffMs } from "./messages.ts";
+import { backoffMs } from "../messages.ts";
 import type { SchedulerOptions } from "./scheduler.ts";
 
 /** So that the first retry comes later than a usual response. */

@@ -31,7 +31,7 @@ import {
   type HeldLocksRequest,
   type LeaderRequest,
   leaderTimeoutError,
-} from "./messages.ts";
+} from "../messages.ts";
 import { RetiredGrants } from "./retired_grants.ts";
 import { Runner, type Work } from "./runner.ts";
 import { Timeouts } from "../../../../kit/scheduling/timeouts.ts";

@@ -12,7 +12,7 @@ import {
   leaderTimeoutError,
   type SendRequest,
   type UpdateResponse,
-} from "./messages.ts";
+} from "../messages.ts";
 import { pauseAtMost } from "../../../../kit/scheduling/clock_waits.ts";
 
 /** A call that waits for a lock. */

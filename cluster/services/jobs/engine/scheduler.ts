@@ -23,7 +23,7 @@ import {
   type LeaderRequest,
   type LeaseRequest,
   type LeaseResponse,
-} from "./messages.ts";
+} from "../messages.ts";
 
 /** Options of {@link Scheduler}. */
 export interface SchedulerOptions extends Pick<RunsOptions, "isStaying"> {

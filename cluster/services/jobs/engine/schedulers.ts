@@ -8,7 +8,7 @@ import { Scheduler, type SchedulerOptions } from "./scheduler.ts";
 import { assign, type Declaration } from "../core/declarations.ts";
 import { scheduleOf } from "./cron.ts";
 import { StateStore } from "./state_store.ts";
-import { backoffMs, type PartitionRequest, type SessionUpdate } from "./messages.ts";
+import { backoffMs, type PartitionRequest, type SessionUpdate } from "../messages.ts";
 import type { Timeouts } from "../../../../kit/scheduling/timeouts.ts";
 
 /** Options of {@link Schedulers}. */

@@ -1,7 +1,7 @@
 import { hasSessionEnded, memberWithSession } from "../../../coordination/core/state.ts";
 import type { DataContext } from "../../../store/partition_data.ts";
 import { REQUEST } from "./codec.ts";
-import type { JobsRequest, SendRequest } from "./messages.ts";
+import type { JobsRequest, SendRequest } from "../messages.ts";
 import { JOBS } from "./method.ts";
 
 /**

@@ -1,16 +1,16 @@
 /**
  * The requests between members about locks, singletons and jobs. They are sent as JSON, so
- * a renamed tag or field needs an entry in `codec.ts`.
+ * a renamed tag or field needs an entry in `engine/codec.ts`.
  *
  * @module
  */
-import { tooFewReplicas } from "../../../coordination/core/replicas/min_replicas.ts";
-import type { State } from "../../../coordination/core/state.ts";
-import { ClusterError } from "../../../coordination/errors.ts";
-import type { RequestOrder } from "../../../../kit/pure/request_order.ts";
-import type { Claim } from "../core/claims.ts";
-import type { Declaration } from "../core/declarations.ts";
-import type { AnyGrant, LockGrant } from "../core/grant.ts";
+import { tooFewReplicas } from "../../coordination/core/replicas/min_replicas.ts";
+import type { State } from "../../coordination/core/state.ts";
+import { ClusterError } from "../../coordination/errors.ts";
+import type { RequestOrder } from "../../../kit/pure/request_order.ts";
+import type { Claim } from "./core/claims.ts";
+import type { Declaration } from "./core/declarations.ts";
+import type { AnyGrant, LockGrant } from "./core/grant.ts";
 
 /** A session's declarations and lock requests for one partition. */
 export interface SessionUpdate {

@@ -1,0 +1,74 @@
+/**
+ * The handle for locks, which members, threads and clients share. It imports nothing of the engine.
+ *
+ * @module
+ */
+import type { Held } from "../../coordination/leaderships.ts";
+import type { CallOptions } from "../../../kit/calls.ts";
+import { assertBoolean, assertFunction } from "../../../kit/pure/arguments.ts";
+import { assertName } from "./core/names.ts";
+
+export const ACTION = "take a lock";
+
+/** The options that members and clients have in common. */
+export type LockOptions = CallOptions & { readonly ifAvailable?: boolean | undefined };
+
+/** The origin of tickets. A member's ticket lasts as long as its session; a client's has a lease of its own. */
+export interface TicketSource<Options> {
+  /** @throws {TypeError | RangeError} For an unknown option, or an invalid one that only this source has. */
+  assertOptions(options: Options): void;
+  /** Waits for the lock, and then for the pacer. With `ifAvailable`, resolves to `undefined` if the lock is taken. */
+  take(name: string, options: Options): Promise<GrantedTicket | undefined>;
+}
+
+/** A ticket that has been granted its lock. */
+export interface GrantedTicket {
+  readonly held: Held;
+  /** Whether the lock was lost on its way to user code. */
+  isLost(): boolean;
+  /** Aborts the signal and frees the lock. It is called once, and never rejects. */
+  release(): void | Promise<void>;
+}
+
+/** The locks of one member or client. */
+export class LockHandle<Options extends LockOptions> {
+  readonly #source: TicketSource<Options>;
+
+  constructor(source: TicketSource<Options>) {
+    this.#source = source;
+  }
+
+  async exclusive<R>(
+    name: string,
+    work: (lock: Held) => R,
+    options?: Options,
+  ): Promise<Awaited<R> | undefined> {
+    assertFunction(ACTION, "work", work);
+    return await this.#withTicket(name, options, async ({ held, release }) => {
+      try {
+        return await work(held);
+      } finally {
+        await release();
+      }
+    });
+  }
+
+  /** Calls `use` directly after the last check, as other user code could block beyond the lease in between. */
+  async #withTicket<R>(
+    name: string,
+    options: Options = {} as Options,
+    use: (ticket: GrantedTicket) => R,
+  ): Promise<Awaited<R> | undefined> {
+    assertName(ACTION, name);
+    this.#source.assertOptions(options);
+    const { signal, ifAvailable = false } = options;
+    assertBoolean(ACTION, "ifAvailable", ifAvailable);
+    for (;;) {
+      signal?.throwIfAborted();
+      const ticket = await this.#source.take(name, options);
+      if (ticket === undefined) return undefined;
+      if (!signal?.aborted && !ticket.isLost()) return await use(ticket);
+      void ticket.release();
+    }
+  }
+}
