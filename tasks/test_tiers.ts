@@ -197,7 +197,7 @@ export function runsThroughClients(file: string): boolean {
   return [
     /^adapters\/(better-auth|nestjs-throttler|rate-limiter-flexible)_test/,
     /^adapters\/(calls|express-session|keyv|rate-limit|socket\.io|unstorage)_test/,
-    /\/(jobs\/api\/(exclusive|if_available)|channels\/api\/channel)_test/,
+    /\/(jobs\/api\/(acquire|exclusive|if_available)|channels\/api\/channel)_test/,
     /\/queues\/api\/(batches|controls|failures|full_member|keys|lookup|oversized|queue)_test/,
     /^cluster\/store\/(?!local_reads|processes|values)\w+_test/,
   ].some((pattern) => pattern.test(file));

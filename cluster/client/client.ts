@@ -6,6 +6,7 @@ import type { CallOptions } from "../../kit/calls.ts";
 import type { PartitionId } from "../coordination/placement/partition_id.ts";
 import type { RouteOptions } from "./call.ts";
 import type { ClientStore, ClientStoreOptions } from "./data/types.ts";
+import type { AcquiredLock } from "../services/jobs/lock_handle.ts";
 import type { ClientExclusiveOptions } from "../services/jobs/client/types.ts";
 import type { ClientObjects } from "../services/objects/client/types.ts";
 import type { ClientQueue } from "../services/queues/client/types.ts";
@@ -183,6 +184,34 @@ export interface ClusterClient extends AsyncDisposable {
     work: (lock: Held) => R,
     options: ClientExclusiveOptions,
   ): Promise<Awaited<R> | undefined>;
+  /**
+   * Takes the same lock as `exclusive`, and renews its lease until it is released. `close()` aborts the
+   * signal of a lock that is still held, logs its name, and waits up to 2 s for its release. Without one, the
+   * lock lasts until its lease expires.
+   *
+   * @example Usage
+   * ```ts
+   * import { Cluster } from "@ck/cluster";
+   * import { createClient } from "@ck/cluster/client";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const secret = crypto.randomUUID();
+   * await using cluster = await Cluster.join({ listen: "127.0.0.1:0", secret });
+   * await using client = await createClient({ endpoints: [cluster.self.addr], secret });
+   *
+   * await using _lock = await client.acquire("migration", { leaseMs: 60_000 });
+   * assertEquals(await client.acquire("migration", { ifAvailable: true }), undefined);
+   * ```
+   *
+   * @param name 1 to 512 characters.
+   * @throws {ClusterError | TypeError | RangeError} As `exclusive` does. The lock was not taken.
+   */
+  acquire(
+    name: string,
+    options?: ClientExclusiveOptions & { readonly ifAvailable?: false | undefined },
+  ): Promise<AcquiredLock>;
+  /** With `ifAvailable: true`, resolves to `undefined` if another call holds or awaits the lock. */
+  acquire(name: string, options: ClientExclusiveOptions): Promise<AcquiredLock | undefined>;
   /** Ends the stream of changes, which keeps a process alive, and all calls under way. Calls of stores, objects, queues and channels first get up to 2 s to finish. Running tasks abort and return to their queues, and the signals of locks abort. Idempotent. */
   close(): Promise<void>;
 }

@@ -195,6 +195,8 @@ export function clientOf(
     channel: (name) => dataFor("use a channel").channel(name),
     exclusive: async <R>(name: string, work: (lock: Held) => R, options?: object) =>
       await dataFor("take a lock").locks.exclusive(name, work, options) as Awaited<R>,
+    acquire: async (name: string, options?: object) =>
+      (await dataFor("take a lock").locks.acquire(name, options))!,
     close,
     [Symbol.asyncDispose]: close,
   };

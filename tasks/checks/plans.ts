@@ -38,7 +38,7 @@ const TIMEOUTS_MS: Readonly<Record<Lane, number>> = {
 };
 /** The main acceptance test of each feature. */
 const THREADED_IN_CI =
-  /\/(api|backup|call_order|callbacks|calls|channel|cluster|cluster_metrics|elect|exclusive|full_member|hooks|local_reads|queue|storage|store|user_code)_test/;
+  /\/(acquire|api|backup|call_order|callbacks|calls|channel|cluster|cluster_metrics|elect|exclusive|full_member|hooks|local_reads|queue|storage|store|user_code)_test/;
 const IGNORES_MARKDOWN = /^(etcd:failures|network|released|sim:ci)\b/;
 /** These recipes load all cores, or link the repository with its `dist/`. */
 const EXCLUSIVE_RECIPES = /haproxy|next|nitro|nuxt|sveltekit|saves|thread-sources/;

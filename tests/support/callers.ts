@@ -58,3 +58,10 @@ export function exclusive(
   const client = clients.of?.get(member);
   return client ? during(member, client.exclusive(...rest)) : jobs.exclusive(member, ...rest);
 }
+
+export function acquire(
+  ...[member, ...rest]: Parameters<typeof jobs.acquire>
+): Promise<jobs.AcquiredLock | undefined> {
+  const client = clients.of?.get(member);
+  return client ? during(member, client.acquire(...rest)) : jobs.acquire(member, ...rest);
+}

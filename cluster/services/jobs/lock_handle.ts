@@ -6,12 +6,23 @@
 import type { Held } from "../../coordination/leaderships.ts";
 import type { CallOptions } from "../../../kit/calls.ts";
 import { assertBoolean, assertFunction } from "../../../kit/pure/arguments.ts";
+import { misuse } from "../../../kit/pure/options.ts";
+import { shown } from "../../../kit/pure/words.ts";
 import { assertName } from "./core/names.ts";
 
 export const ACTION = "take a lock";
 
 /** The options that members and clients have in common. */
 export type LockOptions = CallOptions & { readonly ifAvailable?: boolean | undefined };
+
+/** A lock from `acquire()`. Its `signal` aborts when it is lost or released, and its disposal releases it. Frozen. */
+export interface AcquiredLock extends Held, AsyncDisposable {
+  /**
+   * Frees the lock. Call it even if `signal` has aborted. It is idempotent, never rejects, and never
+   * affects a later holder. A client waits up to 2 s for the leader's acknowledgement.
+   */
+  release(): Promise<void>;
+}
 
 /** The origin of tickets. A member's ticket lasts as long as its session; a client's has a lease of its own. */
 export interface TicketSource<Options> {
@@ -53,6 +64,14 @@ export class LockHandle<Options extends LockOptions> {
     });
   }
 
+  async acquire(name: string, options?: Options): Promise<AcquiredLock | undefined> {
+    // Other libraries take a TTL or a callback here.
+    if (options !== undefined && (typeof options !== "object" || options === null)) {
+      throw new TypeError(misuse(ACTION, "'options' must be an object", shown(options)));
+    }
+    return await this.#withTicket(name, options, acquiredLockOf);
+  }
+
   /** Calls `use` directly after the last check, as other user code could block beyond the lease in between. */
   async #withTicket<R>(
     name: string,
@@ -71,4 +90,24 @@ export class LockHandle<Options extends LockOptions> {
       void ticket.release();
     }
   }
+}
+
+function acquiredLockOf(ticket: GrantedTicket): AcquiredLock {
+  let released: PromiseWithResolvers<void> | undefined;
+  const release = (): Promise<void> => {
+    if (released === undefined) {
+      // It is set first, since an abort listener may call this again.
+      released = Promise.withResolvers();
+      released.resolve(ticket.release());
+    }
+    return released.promise;
+  };
+  return Object.freeze({
+    token: ticket.held.token,
+    get signal() {
+      return ticket.held.signal;
+    },
+    release,
+    [Symbol.asyncDispose]: release,
+  });
 }

@@ -105,9 +105,12 @@ export type JobsRequest =
  */
 export type SendRequest = <T>(session: number, message: JobsRequest) => Promise<T | null>;
 
-/** The warning of a member or client. */
-export const LOCK_LOST =
-  "a lock was lost during its work, so another caller may hold it: stop when 'signal' aborts, and fence writes with 'token'";
+/** The warning of a member or client that has lost a lock. */
+export function lockLostMessage(reason: Error): string {
+  return reason.name === "StoppedError"
+    ? "a lock was lost, as it was not released before close(): call its release(), or end its work, first"
+    : "a lock was lost during its work, so another caller may hold it: stop when 'signal' aborts, and fence writes with 'token'";
+}
 
 /** The delay after a number of consecutive failures. */
 export function backoffMs(failures: number): number {

@@ -3,7 +3,7 @@ import type { Held } from "../../../coordination/leaderships.ts";
 import type { CallOptions } from "../../../../kit/calls.ts";
 import { locksOf } from "./session_tickets.ts";
 
-/** Options of {@link exclusive}. */
+/** Options of {@link exclusive} and `acquire`. */
 export interface ExclusiveOptions extends CallOptions {
   /** Resolves to `undefined` without running `work` if the lock is taken. @default {false} */
   readonly ifAvailable?: boolean;

@@ -17,7 +17,7 @@ import {
   type LeasedTicket,
   type LeaseRequest,
   type LeaseResponse,
-  LOCK_LOST,
+  lockLostMessage,
 } from "../messages.ts";
 import { LazyAbort } from "../../../../kit/lazy_abort.ts";
 import { pause, pauseAtMost } from "../../../../kit/scheduling/clock_waits.ts";
@@ -131,7 +131,7 @@ export class LeasedLock {
     const fields = { name: this.#ticket.name, token: this.#token, reason: reason.message };
     this.#cancelCheck?.();
     this.#abort.abort(reason);
-    this.#environment.logger.warn(LOCK_LOST, fields);
+    this.#environment.logger.warn(lockLostMessage(reason), fields);
   }
 
   /** Deletes the ticket. It tries until `stopped` aborts, at most for a lease. Never rejects. */

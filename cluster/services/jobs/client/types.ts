@@ -1,6 +1,6 @@
 import type { CallOptions } from "../../../../kit/calls.ts";
 
-/** Options of `client.exclusive()`. `signal` ends the waiting, not work that has begun. */
+/** Options of `client.exclusive()` and `client.acquire()`. `signal` ends the waiting, not work that has begun. */
 export interface ClientExclusiveOptions extends CallOptions {
   /** Resolves to `undefined` without running `work` if another call holds or awaits the lock. @default {false} */
   readonly ifAvailable?: boolean | undefined;

@@ -5,7 +5,7 @@ import type { Held } from "../../../coordination/leaderships.ts";
 import { LazyAbort } from "../../../../kit/lazy_abort.ts";
 import type { SchedulerOptions } from "./scheduler.ts";
 import type { AnyGrant, GrantOutcome, Reply } from "../core/grant.ts";
-import { LOCK_LOST } from "../messages.ts";
+import { lockLostMessage } from "../messages.ts";
 import type { Timeouts } from "../../../../kit/scheduling/timeouts.ts";
 import { LazyHeld } from "../../../coordination/lazy_held.ts";
 
@@ -198,7 +198,9 @@ export class Grants {
 
   #lose(hold: HeldGrant, reason: Error): void {
     const { kind, name, token } = hold.grant;
-    if (kind === "lock") this.#warn(LOCK_LOST, { name, token, reason: reason.message });
+    if (kind === "lock") {
+      this.#warn(lockLostMessage(reason), { name, token, reason: reason.message });
+    }
     hold.abort(reason);
   }
 
