@@ -296,6 +296,7 @@ import "../kit/pure/durations_test.ts";
 import "../kit/pure/event_heap_test.ts";
 import "../kit/pure/heap_test.ts";
 import "../kit/pure/ip_test.ts";
+import "../kit/pure/named_counters_test.ts";
 import "../kit/pure/names_test.ts";
 import "../kit/pure/nearest_test.ts";
 import "../kit/pure/prng_test.ts";

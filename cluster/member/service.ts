@@ -31,6 +31,8 @@ export interface Service {
   /** Returns its share of this member's part of the status document. */
   readonly inventory?: (context: ServiceContext, query: InventoryQuery) => Returned<InventoryPart>;
   readonly metrics?: (context: ServiceContext) => MetricTables;
+  /** Drops the counters of names that are no longer used. It is called every few seconds. */
+  readonly expireCounters?: (context: MemberContext) => void;
   /** Returns the reasons for which the cluster is degraded. It is called often, so it must be cheap. */
   readonly health?: (context: MemberContext) => readonly string[];
   /** The operator's commands, by the `type` of their requests. */

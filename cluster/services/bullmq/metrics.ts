@@ -20,6 +20,7 @@ export function bullmqMetrics(context: ServiceContext): MetricTables {
   const led = (): Labelled<Queues> => {
     const queues = context.components.find(BULLMQ_SERVICE)?.queues ?? [];
     const groups = Map.groupBy(queues, ({ name }) => labels.of(name));
+    labels.expire(context.clock.now(), (label) => groups.has(label));
     return [...labels.all].map(([queue, group]) => [{ queue }, groups.get(group) ?? []]);
   };
   const sum = (queues: Queues, read: (queue: BullmqQueueStatus) => number) =>

@@ -20,6 +20,7 @@ export function jobMetrics(context: ServiceContext): MetricTables {
   const byJob = (read: (jobs: readonly JobProgress[]) => number): Sample[] => {
     const jobs = [...metrics.schedulers].flatMap((progress) => progress());
     const groups = Map.groupBy(jobs, ({ name }) => labels.of(name));
+    labels.expire(context.clock.now(), (label) => groups.has(label));
     return [...labels.all].flatMap(([name, group]) =>
       groups.has(group) ? [[{ name }, read(groups.get(group)!)]] : []
     );

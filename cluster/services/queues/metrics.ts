@@ -20,6 +20,7 @@ export function queueMetrics(context: ServiceContext): MetricTables {
   const led = (): Labelled<readonly QueueStatus[]> => {
     const queues = localQueues(context);
     const groups = Map.groupBy(queues, ({ name }) => labels.of(name));
+    labels.expire(context.clock.now(), (label) => groups.has(label));
     return [...labels.all].map(([queue, group]) => [{ queue }, groups.get(group) ?? []]);
   };
   const sum = (queues: readonly QueueStatus[], field: typeof STATES[number] | "bytes") =>

@@ -2,6 +2,7 @@ import { detached } from "../../../kit/context.ts";
 import { implement, type OperatorCommand, type Service } from "../../member/service.ts";
 import { namespaceOf, QUEUE_NAMESPACES, TASK_STATES } from "../../store/core/keys.ts";
 import { QueueEndpoint, QUEUES } from "./caller/endpoint.ts";
+import { COUNTERS_SERVICE } from "./caller/method.ts";
 import type { AddTask } from "./compat/protocol.ts";
 import { addTask } from "./compat/relay.ts";
 import { LAST_TOKEN, parseKey, placementOf, withoutClaim } from "./core/records.ts";
@@ -46,6 +47,9 @@ export const queues: Service = {
   }],
   inventory: queueInventory,
   metrics: queueMetrics,
+  expireCounters({ components, clock }) {
+    components.find(COUNTERS_SERVICE)?.expire(clock.now(), ({ workers }) => workers > 0);
+  },
   commands: {
     tasks: { run: executeOnQueue, feature: "groupPrefixes" },
     failedTasks: { run: executeOnQueue },

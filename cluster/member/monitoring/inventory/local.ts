@@ -12,7 +12,7 @@ import {
   type StoreStatus,
 } from "../../../../dashboard/core/inventory.ts";
 import { mergeInventories } from "../../../../dashboard/core/inventory_merge.ts";
-import { isGrouped } from "../../../store/core/keys.ts";
+import { isGrouped, storeNamespace } from "../../../store/core/keys.ts";
 import { jsonMethod, type Method } from "../../../../transport/rpc/method.ts";
 import type { Service, ServiceContext } from "../../service.ts";
 import { ledEntries, selected } from "./sizes.ts";
@@ -37,7 +37,11 @@ export class LocalInventory {
 
   constructor(context: ServiceContext, services: readonly Service[]) {
     this.#context = context;
-    this.traffic = new Traffic(context, context.data.stats);
+    const { clock, data: { stats, replicas } } = context;
+    this.traffic = new Traffic(context, stats, () => {
+      stats.expire(clock.now(), (_, name) => replicas.usage.bytesOf(storeNamespace(name)) > 0);
+      for (const service of services) service.expireCounters?.(context);
+    });
     context.rpc.respond(INVENTORY, (query) => this.#report(services, query));
   }
 

@@ -28,9 +28,12 @@ export class Traffic {
   readonly samples: TrafficSample[] = [];
   readonly #context: MemberContext;
   readonly #stats: StoreStats;
+  readonly #expire: () => void;
   #cancel: (() => void) | undefined;
 
-  constructor(context: MemberContext, stats: StoreStats) {
+  /** @param expire Drops unused counters. It runs between two samples, so that no rate is negative. */
+  constructor(context: MemberContext, stats: StoreStats, expire: () => void = () => {}) {
+    this.#expire = expire;
     this.#context = context;
     this.#stats = stats;
   }
@@ -55,7 +58,9 @@ export class Traffic {
         // The wall clock may have been set back.
         while ((this.samples.at(-1)?.atMs ?? -Infinity) >= atMs) this.samples.pop();
         if (this.samples.push(sampleOf(before, after, atMs)) > MAX_SAMPLES) this.samples.shift();
-        this.#schedule(after);
+        const { size } = this.#stats.all;
+        this.#expire();
+        this.#schedule(this.#stats.all.size === size ? after : this.#totals());
       },
     );
   }
