@@ -31,6 +31,8 @@ export function manualFiles() {
     "cluster/services/bullmq/README.md",
     "adapters/rate-limit/README.md",
     "cluster/coordination/README.md",
+    "cluster/services/jobs/README.md",
+    "cluster/services/objects/README.md",
     "cluster/services/queues/README.md",
     "cluster/store/README.md",
     "cluster/thread/README.md",

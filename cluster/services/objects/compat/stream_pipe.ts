@@ -1,7 +1,7 @@
 import type { Conn } from "../../../../transport/transport.ts";
 import { Outbox } from "../../../../transport/rpc/outbox.ts";
 import { detached } from "../../../../kit/context.ts";
-import type { Pipe, PipeHandlers } from "../../objects/engine/pipe.ts";
+import type { Pipe, PipeHandlers } from "../engine/pipe.ts";
 
 /** The bytes of a link on a stream of their own, as in protocol 1. */
 export function streamPipe(opened: Promise<Conn>, { received, ended }: PipeHandlers): Pipe {
