@@ -8,7 +8,7 @@ import { hasFeature } from "../../cluster/coordination/core/features.ts";
 import { type Logger, LogThrottle } from "../../kit/logger.ts";
 import { pauseAtMost } from "../../kit/scheduling/clock_waits.ts";
 import { channelOf, enqueue } from "../../cluster/services/channels/api/channel.ts";
-import { MAX_NAME_LENGTH } from "../../cluster/services/channels/engine/limits.ts";
+import { MAX_NAME_LENGTH } from "../../cluster/services/channels/core/limits.ts";
 import type { Channel, Subscription } from "../../cluster/services/channels/api/types.ts";
 import type { AdapterHost } from "../_host.ts";
 import type { Engine } from "../../cluster/coordination/engine.ts";

@@ -1,6 +1,5 @@
 import { MessageType } from "socket.io-adapter";
-import { MAX_OUTBOX_BYTES } from "../../cluster/services/channels/engine/limits.ts";
-import { outboxFull } from "../../cluster/services/channels/engine/outbox.ts";
+import { MAX_OUTBOX_BYTES, outboxFull } from "../../cluster/services/channels/core/limits.ts";
 import type { Subscription } from "../../cluster/services/channels/api/types.ts";
 import { type Host, NOT_SENT, type Packet } from "./host.ts";
 import { plain } from "./plain.ts";

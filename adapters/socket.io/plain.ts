@@ -8,7 +8,7 @@ import { types } from "node:util";
 import { ClusterError } from "../../cluster/coordination/errors.ts";
 import type { Logger } from "../../kit/logger.ts";
 import { warnIfContentIsHidden } from "../../cluster/store/hidden_content.ts";
-import { MAX_MESSAGE_LENGTH } from "../../cluster/services/channels/engine/limits.ts";
+import { MAX_MESSAGE_LENGTH } from "../../cluster/services/channels/core/limits.ts";
 
 /**
  * Copies a value as JSON would, except that binary data becomes a `Buffer`.

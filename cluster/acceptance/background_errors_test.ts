@@ -3,7 +3,7 @@ import { assert, assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { describe, it } from "node:test";
 import { JOBS } from "../services/jobs/engine/method.ts";
 import { SILENT } from "../../kit/logger.ts";
-import { OUTBOX_SLICE_BYTES } from "../services/channels/engine/limits.ts";
+import { OUTBOX_SLICE_BYTES } from "../services/channels/core/limits.ts";
 import { Outbox } from "../services/channels/engine/outbox.ts";
 import { queue } from "../services/messaging.ts";
 import { Backlogs } from "../services/queues/worker/backlogs.ts";

@@ -1,5 +1,6 @@
 import { implement, type Service } from "../../member/service.ts";
-import { Broker, CHANNELS } from "./engine/broker.ts";
+import { CHANNELS } from "./endpoint.ts";
+import { Broker } from "./engine/broker.ts";
 import { ChannelRelay } from "./engine/relay.ts";
 import type { ChannelClientRequest } from "./protocol.ts";
 

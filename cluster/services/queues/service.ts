@@ -8,18 +8,19 @@ import { addTask } from "./compat/relay.ts";
 import { LAST_TOKEN, parseKey, placementOf, withoutClaim } from "./core/records.ts";
 import { serveQueues } from "./engine/leader.ts";
 import { WorkerRelay } from "./engine/worker_relay.ts";
-import { WORKERS, Workers } from "./engine/workers.ts";
+import { memberWorkers } from "./engine/workers.ts";
 import { queueInventory } from "./inventory.ts";
 import { queueMetrics } from "./metrics.ts";
 import { clearQueue, executeOnQueue, pauseQueue } from "./operator.ts";
 import type { QueueCallRequest, QueueRequest, WorkerRequest } from "./protocol.ts";
 import { callQueue, queueSubjectOf } from "./relay.ts";
+import { WORKERS } from "./worker/endpoint.ts";
 
 /** Queues of tasks, and their workers. */
 export const queues: Service = {
   endpoints: [
     implement(QUEUES, (context) => new QueueEndpoint(context)),
-    implement(WORKERS, (context) => detached(() => new Workers(context))),
+    implement(WORKERS, (context) => detached(() => memberWorkers(context))),
   ],
   servePeers: serveQueues,
   serveClients(context) {

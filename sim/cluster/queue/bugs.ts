@@ -18,7 +18,7 @@ export const controlBugs: readonly ClusterBug[] = [
   ]),
   bug("key-keeps-its-turn", "The key with the oldest task always goes first.", [
     "cluster/services/queues/core/ready_tasks.ts",
-    "++this.#lastTurn",
+    "++this.#lastRank",
     "task.sequence",
   ]),
   bug("rate-forgotten", "The stored claims of a rate-limited key are not read.", [

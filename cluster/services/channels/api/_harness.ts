@@ -1,7 +1,8 @@
 // @ts-nocheck: test code
 import type { Cluster } from "../../../cluster.ts";
 import { engineInternalsOf } from "../../../member/internals.ts";
-import { type Broker, CHANNELS } from "../engine/broker.ts";
+import { CHANNELS } from "../endpoint.ts";
+import type { Broker } from "../engine/broker.ts";
 import { channel } from "../../../../tests/support/callers.ts";
 import type { Subscription } from "./types.ts";
 

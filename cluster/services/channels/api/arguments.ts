@@ -5,7 +5,7 @@
  */
 import { assertFunction } from "../../../../kit/pure/arguments.ts";
 import { misuse } from "../../../../kit/pure/options.ts";
-import { isChannelName, MAX_NAME_LENGTH } from "../engine/limits.ts";
+import { isChannelName, MAX_NAME_LENGTH } from "../core/limits.ts";
 import type { Callbacks } from "./subscriber.ts";
 import type { SubscribeOptions } from "./types.ts";
 

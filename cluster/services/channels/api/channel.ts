@@ -14,7 +14,7 @@ import { upgradePending } from "../../../coordination/protocol.ts";
 import type { CallOptions } from "../../../../kit/calls.ts";
 import { assertOptions } from "../../../../kit/pure/arguments.ts";
 import { encodeStored } from "../../../store/values.ts";
-import { MAX_MESSAGE_LENGTH } from "../engine/limits.ts";
+import { MAX_MESSAGE_LENGTH } from "../core/limits.ts";
 import { metricsOf } from "./metrics.ts";
 import { assertChannelName, callbacksOf } from "./arguments.ts";
 import type { Channel, SubscribeOptions } from "./types.ts";

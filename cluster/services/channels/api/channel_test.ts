@@ -10,7 +10,7 @@ import { assertRefused, clusterOf, MIB, range } from "../../../store/_harness.ts
 import { runtimeOf } from "../../../store/wal/_harness.ts";
 import { channel, memberOnly } from "../../../../tests/support/callers.ts";
 import { arrivalsAt, GAP, listen } from "./_harness.ts";
-import { MAX_SUBSCRIPTIONS } from "../engine/limits.ts";
+import { MAX_SUBSCRIPTIONS } from "../core/limits.ts";
 
 const news = (member) => channel(member, "news");
 const large = "x".repeat(MIB);

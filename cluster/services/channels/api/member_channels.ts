@@ -1,6 +1,6 @@
 import type { Internals } from "../../../member/internals.ts";
 import type { Caller } from "../../../coordination/engine.ts";
-import { CHANNELS, type Channels } from "../engine/broker.ts";
+import { CHANNELS, type Channels } from "../endpoint.ts";
 import type { Callbacks } from "./subscriber.ts";
 import { Subscribers } from "./subscribers.ts";
 import type { Subscription } from "./types.ts";

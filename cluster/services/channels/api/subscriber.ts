@@ -1,6 +1,6 @@
 import { callGuarded } from "../../../../kit/guard.ts";
 import { decodeValue } from "../../../store/values.ts";
-import { Backlog, type Backlogs, type SharedMessage } from "../engine/backlogs.ts";
+import { Backlog, type Backlogs, type SharedMessage } from "../core/backlogs.ts";
 import { detached } from "../../../../kit/context.ts";
 import type { Pacer } from "../../../../kit/scheduling/pacer.ts";
 

@@ -2,10 +2,10 @@ import { ClusterError } from "../../../coordination/errors.ts";
 import { detached } from "../../../../kit/context.ts";
 import { LogThrottle } from "../../../../kit/logger.ts";
 import { decodeShared } from "../../../store/values.ts";
-import { Backlogs } from "../engine/backlogs.ts";
-import { MAX_SUBSCRIPTIONS } from "../engine/limits.ts";
+import { Backlogs } from "../core/backlogs.ts";
+import { MAX_SUBSCRIPTIONS } from "../core/limits.ts";
 import { type Callbacks, Subscriber, type SubscriberHost } from "./subscriber.ts";
-import type { Message } from "../engine/wire.ts";
+import type { Message } from "../core/message.ts";
 import type { Engine } from "../../../coordination/engine.ts";
 
 const LOG_PERIOD_MS = 10_000;

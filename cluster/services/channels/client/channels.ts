@@ -17,11 +17,11 @@ import type {
   ServiceEnvironment,
 } from "../../../member/client_service.ts";
 import { valueOf } from "../../../member/relay/responses.ts";
+import type { Channels } from "../endpoint.ts";
 import type { Deliver } from "../engine/audience.ts";
-import type { Channels } from "../engine/broker.ts";
-import type { Delivery } from "../engine/backlogs.ts";
+import type { Delivery } from "../core/backlogs.ts";
 import type { ChannelRequest } from "../engine/relay.ts";
-import type { Message } from "../engine/wire.ts";
+import type { Message } from "../core/message.ts";
 import type { ChannelClientRequest } from "../protocol.ts";
 import { Publisher } from "./publisher.ts";
 

@@ -1,7 +1,7 @@
 import type { ServiceClient } from "../../../member/client_service.ts";
 import { channelOf } from "../api/channel.ts";
 import type { Channel } from "../api/types.ts";
-import { CHANNELS } from "../engine/broker.ts";
+import { CHANNELS } from "../endpoint.ts";
 import type { ChannelClientRequest } from "../protocol.ts";
 import { ClientChannels } from "./channels.ts";
 

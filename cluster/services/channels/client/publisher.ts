@@ -1,8 +1,8 @@
 import { ClusterError } from "../../../coordination/errors.ts";
 import { Queue } from "../../../../kit/pure/queue.ts";
 import type { ClientSession } from "../../../member/client_service.ts";
-import { MAX_OUTBOX_BYTES, MAX_TURN_BYTES, OUTBOX_SLICE_BYTES } from "../engine/limits.ts";
-import { type Message, sizeOf } from "../engine/wire.ts";
+import { MAX_OUTBOX_BYTES, MAX_TURN_BYTES, OUTBOX_SLICE_BYTES } from "../core/limits.ts";
+import { type Message, sizeOf } from "../core/message.ts";
 import { SingleSends } from "../../../member/relay/order.ts";
 import type { ChannelClientRequest } from "../protocol.ts";
 

@@ -1,8 +1,8 @@
 import type { Returned } from "../../../coordination/engine.ts";
 import { HighestSequences } from "../../../../kit/pure/request_order.ts";
 import { Inboxes } from "./inboxes.ts";
-import { MAX_BACKLOG_BYTES } from "./limits.ts";
-import { type Counts, type Message, sizeOf } from "./wire.ts";
+import { MAX_BACKLOG_BYTES } from "../core/limits.ts";
+import { type Counts, type Message, sizeOf } from "../core/message.ts";
 import type { Faults } from "../../../../kit/faults.ts";
 
 /** Takes messages to the application side, or `undefined` for a gap. */

@@ -4,11 +4,11 @@ import { StoppedError } from "../../../../kit/stopped_error.ts";
 import { until } from "../../../../kit/scheduling/until_condition.ts";
 import { runStep } from "../../../../kit/faults.ts";
 import { Watchers } from "../../../../kit/watch.ts";
-import { MAX_DELAY_MS, MAX_SUBSCRIPTIONS, MAX_TURN_BYTES } from "./limits.ts";
+import { MAX_DELAY_MS, MAX_SUBSCRIPTIONS, MAX_TURN_BYTES } from "../core/limits.ts";
 import { Mesh, type MeshContext } from "./mesh.ts";
 import { Outbox } from "./outbox.ts";
-import { type Message, sizeOf } from "./wire.ts";
-import type { Endpoint, Returned } from "../../../coordination/engine.ts";
+import { type Message, sizeOf } from "../core/message.ts";
+import type { Returned } from "../../../coordination/engine.ts";
 import type { CallOptions } from "../../../../kit/calls.ts";
 import { Audience, type Deliver } from "./audience.ts";
 
@@ -20,21 +20,6 @@ interface PublishBatch {
   readonly sent: Promise<void>;
   readonly resolve: () => void;
 }
-
-/** The methods of {@link CHANNELS}. */
-export type Channels = Omit<Broker, "subscribers" | "forward" | "announce">;
-
-export const CHANNELS: Endpoint<Channels> = {
-  name: "channels",
-  methods: {
-    receive: "essential",
-    publish: "request",
-    enqueue: "request",
-    subscribe: "essential",
-    unsubscribe: "notification",
-    subscriberCount: "request",
-  },
-};
 
 /** The engine's side of a member's channels. */
 export class Broker {

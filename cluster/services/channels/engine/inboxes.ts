@@ -1,6 +1,6 @@
-import { Backlog, Backlogs, type Delivery, type SharedMessage } from "./backlogs.ts";
-import { BATCH_BYTES } from "./limits.ts";
-import type { Message } from "./wire.ts";
+import { Backlog, Backlogs, type Delivery, type SharedMessage } from "../core/backlogs.ts";
+import { BATCH_BYTES } from "../core/limits.ts";
+import type { Message } from "../core/message.ts";
 
 /** The subscriptions of one client's stream, and the messages that it has not fetched yet. */
 export class Inbox {

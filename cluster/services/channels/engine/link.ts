@@ -6,18 +6,9 @@ import {
   MAX_BACKLOG_BYTES,
   MAX_SUBSCRIPTIONS,
   TIMEOUT_TICKS,
-} from "./limits.ts";
-import {
-  type Counts,
-  GOODBYE,
-  HELLO,
-  type Hello,
-  type Message,
-  PING,
-  PUBLISH,
-  sizeOf,
-  SUBSCRIBE,
-} from "./wire.ts";
+} from "../core/limits.ts";
+import { type Counts, type Message, sizeOf } from "../core/message.ts";
+import { GOODBYE, HELLO, type Hello, PING, PUBLISH, SUBSCRIBE } from "./wire.ts";
 
 /** One end of a link. Any failure closes the connection, so an open link has lost nothing. */
 export class Link {

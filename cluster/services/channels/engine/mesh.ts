@@ -5,19 +5,11 @@ import type { MemberContext } from "../../../coordination/member_context.ts";
 import { detached } from "../../../../kit/context.ts";
 import type { Connection, Reply } from "../../../../transport/rpc/connection.ts";
 import type { Method } from "../../../../transport/rpc/method.ts";
-import { GOSSIP_TIMEOUT_MS, TIMEOUT_TICKS } from "./limits.ts";
+import { GOSSIP_TIMEOUT_MS, TIMEOUT_TICKS } from "../core/limits.ts";
 import type { Link } from "./link.ts";
 import { Peer, type PeerHost } from "./peer.ts";
-import {
-  type Counts,
-  GOODBYE,
-  HELLO,
-  type Hello,
-  type Message,
-  PING,
-  PUBLISH,
-  SUBSCRIBE,
-} from "./wire.ts";
+import type { Counts, Message } from "../core/message.ts";
+import { GOODBYE, HELLO, type Hello, PING, PUBLISH, SUBSCRIBE } from "./wire.ts";
 import type { Audience } from "./audience.ts";
 
 /** What channels need of a running member. */

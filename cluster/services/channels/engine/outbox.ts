@@ -1,7 +1,6 @@
-import { ClusterError } from "../../../coordination/errors.ts";
 import { Queue } from "../../../../kit/pure/queue.ts";
-import { MAX_OUTBOX_BYTES, OUTBOX_SLICE_BYTES } from "./limits.ts";
-import { type Message, sizeOf } from "./wire.ts";
+import { MAX_OUTBOX_BYTES, OUTBOX_SLICE_BYTES, outboxFull } from "../core/limits.ts";
+import { type Message, sizeOf } from "../core/message.ts";
 import type { Faults } from "../../../../kit/faults.ts";
 
 /** Applies back-pressure for a publisher that cannot await: it releases a burst slice by slice. */
@@ -58,12 +57,4 @@ export class Outbox {
     this.#release();
     this.#onProgress();
   }
-}
-
-/** The error for a message beyond {@link MAX_OUTBOX_BYTES}. */
-export function outboxFull(): ClusterError {
-  return new ClusterError(
-    "overloaded",
-    `Cannot publish as at most ${MAX_OUTBOX_BYTES} bytes may wait to be sent: lower the rate`,
-  );
 }

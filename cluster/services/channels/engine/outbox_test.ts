@@ -2,7 +2,7 @@
 import { assertEquals, assertThrows } from "@std/assert";
 import { it } from "node:test";
 import { ClusterError } from "../../../coordination/errors.ts";
-import { MAX_OUTBOX_BYTES, OUTBOX_SLICE_BYTES, OVERHEAD_BYTES } from "./limits.ts";
+import { MAX_OUTBOX_BYTES, OUTBOX_SLICE_BYTES, OVERHEAD_BYTES } from "../core/limits.ts";
 import { Outbox } from "./outbox.ts";
 
 it("an outbox releases one slice at a time, in order, and is bounded", async () => {

@@ -1,6 +1,6 @@
 import { NotServedError } from "../../../../transport/protocols/negotiation.ts";
 import type { Connection } from "../../../../transport/rpc/connection.ts";
-import { TIMEOUT_TICKS } from "./limits.ts";
+import { TIMEOUT_TICKS } from "../core/limits.ts";
 import { InboundLink, type Link, OutboundLink } from "./link.ts";
 import type { Hello } from "./wire.ts";
 

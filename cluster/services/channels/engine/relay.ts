@@ -12,16 +12,17 @@ import type { RequestOrder } from "../../../../kit/pure/request_order.ts";
 import { within } from "../../../../kit/scheduling/clock_waits.ts";
 import { decodeValue } from "../../../store/values.ts";
 import type { Connection } from "../../../../transport/rpc/connection.ts";
-import { type Broker, CHANNELS } from "./broker.ts";
-import type { Delivery } from "./backlogs.ts";
+import { CHANNELS } from "../endpoint.ts";
+import type { Broker } from "./broker.ts";
+import type { Delivery } from "../core/backlogs.ts";
 import type { Inbox } from "./inboxes.ts";
 import {
   isChannelName,
   MAX_CLIENT_SUBSCRIPTIONS,
   MAX_MESSAGE_LENGTH,
   MAX_SUBSCRIPTIONS,
-} from "./limits.ts";
-import type { Counts, Message } from "./wire.ts";
+} from "../core/limits.ts";
+import type { Counts, Message } from "../core/message.ts";
 
 /** Below the time after which a client gives up on a call. */
 const MAX_POLL_MS = 2_500;

@@ -7,18 +7,8 @@
 import type { RequestOrder } from "../../../../kit/pure/request_order.ts";
 import type { Codec } from "../../../../transport/rpc/encoding.ts";
 import type { Method } from "../../../../transport/rpc/method.ts";
-import { MAX_NAME_LENGTH, MAX_SUBSCRIPTIONS, OVERHEAD_BYTES } from "./limits.ts";
-
-/** A published message, with its value encoded. */
-export interface Message {
-  readonly channel: string;
-  readonly text: string;
-  /** From protocol level 7, these name the member that sent it, and its place among that member's messages. */
-  origin?: number;
-  sequence?: number;
-  /** From protocol level 8, that of the client's request that published it. */
-  order?: RequestOrder | undefined;
-}
+import { MAX_NAME_LENGTH, MAX_SUBSCRIPTIONS } from "../core/limits.ts";
+import type { Counts, Message } from "../core/message.ts";
 
 /** Opens a link. */
 export interface Hello {
@@ -29,11 +19,6 @@ export interface Hello {
   /** Whether it published before it dialled. This link carries only later messages. */
   readonly hasPublished: boolean;
 }
-
-/** How many subscriptions a member has to each of some channels. */
-export type Counts = readonly (readonly [channel: string, count: number])[];
-
-export const sizeOf = (text: string): number => text.length + OVERHEAD_BYTES;
 
 const nothing: Codec<null> = { write: () => {}, read: () => null };
 

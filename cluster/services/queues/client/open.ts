@@ -1,6 +1,8 @@
+import { within } from "../../../../kit/scheduling/clock_waits.ts";
+import { StoppedError } from "../../../../kit/stopped_error.ts";
 import type { ServiceClient } from "../../../member/client_service.ts";
 import { withFallback } from "../../../member/compat/fallback.ts";
-import { settingsOf } from "../api/handle.ts";
+import { settingsOf, WORK, workerStarter } from "../api/handle.ts";
 import type { TaskHandler } from "../api/types.ts";
 import { policyOf } from "../caller/arguments.ts";
 import { QUEUES } from "../caller/endpoint.ts";
@@ -8,19 +10,33 @@ import { queueClientOf } from "../caller/queue_calls.ts";
 import type { QueueOptions } from "../caller/types.ts";
 import { queueCalls } from "../compat/client_calls.ts";
 import type { QueueClientRequest } from "../protocol.ts";
+import { WORKERS } from "../worker/endpoint.ts";
+import { Workers } from "../worker/workers.ts";
 import { ClientQueues } from "./queues.ts";
 import type { ClientQueue } from "./types.ts";
-import { ClientWorkers } from "./workers.ts";
+import { leaseLinks } from "./lease_links.ts";
+
+/** A closing client waits this long for the reports that return its running tasks to their queues. */
+const STOP_TIMEOUT_MS = 2_000;
 
 /** The client's half of queues. */
 export function openQueues(
   client: ServiceClient<QueueClientRequest>,
 ): { queue<T, R>(name: string, options?: QueueOptions): ClientQueue<T, R> } {
-  const { leases, environment, policies, order, host } = client;
-  const workers = new ClientWorkers(leases, environment, policies, order.id);
+  const { environment, policies, host } = client;
+  const workers = new Workers(environment, leaseLinks(client));
   const queues = new ClientQueues(client);
   client.provide(QUEUES, queues);
-  client.drains.add(() => workers.stop());
+  client.provide(WORKERS, workers);
+  const startWorker = workerStarter(host, "client");
+  let isClosing = false;
+  client.drains.add(async () => {
+    isClosing = true;
+    const drained = workers.drain();
+    workers.releaseAll();
+    if (workers.all.size > 0) await within(environment.clock, STOP_TIMEOUT_MS, drained);
+    workers.stop();
+  });
   return {
     queue<T, R>(name: string, options?: QueueOptions) {
       const handle = queueClientOf<T, R>(name, host);
@@ -28,8 +44,11 @@ export function openQueues(
       if (policy !== undefined) policies.declare(name, policy);
       return Object.freeze<ClientQueue<T, R>>({
         ...withFallback(client, handle, () => ({ ...handle, ...queueCalls(client, queues, name) })),
-        work: (handler, options = {}) =>
-          workers.start(settingsOf(name, handler as TaskHandler<unknown>, options)),
+        work(handler, options = {}) {
+          const settings = settingsOf(name, handler as TaskHandler<unknown>, options);
+          if (isClosing) throw new StoppedError(WORK);
+          return startWorker(settings);
+        },
       });
     },
   };

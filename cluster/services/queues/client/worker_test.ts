@@ -4,7 +4,6 @@ import { describe, it } from "node:test";
 import fc from "fast-check";
 import { localQueues } from "../inventory.ts";
 import { ClusterError } from "../../../coordination/errors.ts";
-import { Isolation } from "../core/isolation.ts";
 import { WorkerRelay } from "../engine/worker_relay.ts";
 import { SILENT } from "../../../../kit/logger.ts";
 import { Pacer } from "../../../../kit/scheduling/pacer.ts";
@@ -15,9 +14,9 @@ import { settingsOf } from "../api/handle.ts";
 import { clusterOf, range } from "../../../store/_harness.ts";
 import { runtimeOf } from "../../../store/wal/_harness.ts";
 import { Backlogs } from "../worker/backlogs.ts";
-import { encodeCommand } from "../core/commands.ts";
-import { CommandOrder } from "./command_order.ts";
-import { ClientWorker } from "./worker.ts";
+import { runnerOf } from "../worker/task_runner.ts";
+import { Workers } from "../worker/workers.ts";
+import { leaseLinks } from "./lease_links.ts";
 
 const lost = () => new ClusterError("unreachable", "no response", { outcome: "unknown" });
 
@@ -31,35 +30,29 @@ function workerAt(member, handler, options = {}) {
     commands: 0,
     errors: [],
   };
-  const commands = new CommandOrder(`${random()}`.slice(2));
+  const order = { id: `${random()}`.slice(2) };
   const environment = {
     clock: { ...clock, now: () => clock.now() + link.blockedMs },
     wallMs: () => wallMs() + link.blockedMs,
     random,
     defer,
-    isolation: new Isolation(),
     pacer: new Pacer({ clock, defer }),
     logger: { ...SILENT, error: (message) => link.errors.push(message) },
-    async request(request, timeoutMs) {
-      if (request.kind === "command") link.commands++;
-      return await within(clock, timeoutMs, link.send(request)) ?? Promise.reject(lost());
-    },
-    command: (partition, command, timeoutMs) =>
-      commands.run(
-        partition,
-        command,
-        (order, oldest) =>
-          environment.request({
-            kind: "command",
-            partition,
-            text: encodeCommand(command),
-            oldest,
-            order,
-          }, timeoutMs),
-      ),
   };
-  const work = (name) =>
-    new ClientWorker(environment, settingsOf(name, handler, options), new AbortController().signal);
+  const leases = {
+    async request({ request, order }, { timeoutMs }) {
+      if (request.kind === "command") link.commands++;
+      const value = await within(clock, timeoutMs, link.send({ ...request, order }));
+      return value === undefined ? Promise.reject(lost()) : { value };
+    },
+  };
+  const policies = { whenInForce: (_queue, _settings, send) => send() };
+  const workers = new Workers(environment, leaseLinks({ environment, leases, policies, order }));
+  let lastId = 0;
+  const work = (name) => {
+    void workers.run(++lastId, settingsOf(name, handler, options), runnerOf(handler, environment));
+    return workers.all.get(lastId);
+  };
   return { worker: work("q"), work, link, relay, clock };
 }
 

@@ -9,7 +9,7 @@ export class Hints {
   readonly #hints = new Map<number, Backlog>();
   /** The hint that led to the last claim in each partition, if any did. */
   readonly #claimed = new Map<number, Backlog | undefined>();
-  #isTurnOfKeys = false;
+  #areKeysNext = false;
 
   get size(): number {
     return this.#hints.size;
@@ -29,7 +29,7 @@ export class Hints {
   delete(partition: number): void {
     this.#claimed.set(partition, this.#hints.get(partition));
     this.#hints.delete(partition);
-    this.#isTurnOfKeys = !this.#isTurnOfKeys;
+    this.#areKeysNext = !this.#areKeysNext;
   }
 
   /** Call after a claim has failed. The partition goes behind the others of its priority. */
@@ -60,7 +60,7 @@ export class Hints {
       keyless = partition;
       oldestMs = backlog[1];
     });
-    const partition = keyless < 0 || (keyed >= 0 && this.#isTurnOfKeys) ? keyed : keyless;
+    const partition = keyless < 0 || (keyed >= 0 && this.#areKeysNext) ? keyed : keyless;
     return partition < 0 ? undefined : [partition, this.#hints.get(partition)![0]];
   }
 }

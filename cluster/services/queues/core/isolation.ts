@@ -12,7 +12,7 @@ import type { ClaimScope } from "./commands.ts";
 /** Claims are held for this long, or `stalledAfterMs`, before a last attempt and again during it. */
 const MIN_HOLD_MS = 30_000;
 /** A suspect keeps the next one waiting for at most this many holds. */
-const TURN_HOLDS = 20;
+const PERMIT_HOLDS = 20;
 /** While it drains, a worker checks this often that no other process has taken the suspect. */
 const POLL_MS = 500;
 /** Long enough for every held worker to notice that it may claim. */
@@ -25,12 +25,12 @@ export interface IsolatedWorker {
 }
 
 /** The right to claim and run one suspect. */
-export interface Turn {
+export interface Permit {
   readonly worker: IsolatedWorker;
   readonly holdMs: number;
   scope: Exclude<ClaimScope, "ordinary">;
   expiresMs: number;
-  /** Set while the turn waits for the process to drain. */
+  /** Set while the permit waits for the process to drain. */
   pollMs?: number | undefined;
   hold?: { readonly sinceMs: number; untilMs: number; hasDelayed: boolean } | undefined;
 }
@@ -41,56 +41,60 @@ export interface Turn {
  */
 export class Isolation {
   readonly workers: Set<IsolatedWorker> = new Set();
-  #turn: Turn | undefined;
+  #permit: Permit | undefined;
   #restUntilMs = -Infinity;
 
   /** Whether a worker that knows of ordinary tasks must wait with its claim. */
   holdsClaim(nowMs: number): boolean {
-    const hold = this.#turn?.hold;
+    const hold = this.#permit?.hold;
     if (hold === undefined || nowMs >= hold.untilMs) return false;
     return hold.hasDelayed = true;
   }
 
-  /** The worker must claim with a returned turn, and then call {@link started}, {@link drain} or {@link end}. */
-  request(worker: IsolatedWorker, stalledAfterMs: number, nowMs: number): Turn | undefined {
-    const turn = this.#turn;
-    if (turn === undefined || nowMs >= turn.expiresMs) {
+  /** The worker must claim with a returned permit, and then call {@link started}, {@link drain} or {@link end}. */
+  request(worker: IsolatedWorker, stalledAfterMs: number, nowMs: number): Permit | undefined {
+    const permit = this.#permit;
+    if (permit === undefined || nowMs >= permit.expiresMs) {
       if (nowMs < this.#restUntilMs) return undefined;
       const holdMs = Math.max(MIN_HOLD_MS, stalledAfterMs);
-      const expiresMs = nowMs + TURN_HOLDS * holdMs;
-      return this.#turn = { worker, holdMs, scope: "suspect", expiresMs };
+      const expiresMs = nowMs + PERMIT_HOLDS * holdMs;
+      return this.#permit = { worker, holdMs, scope: "suspect", expiresMs };
     }
-    if (turn.worker !== worker || turn.pollMs === undefined) return undefined;
-    if (nowMs >= turn.hold!.untilMs - POLL_MS || !this.workers.values().some((one) => one.isBusy)) {
-      turn.scope = "alone";
-      turn.hold!.untilMs = nowMs + turn.holdMs;
-    } else if (nowMs < turn.pollMs) return undefined;
-    turn.pollMs = undefined;
-    return turn;
+    if (permit.worker !== worker || permit.pollMs === undefined) return undefined;
+    if (
+      nowMs >= permit.hold!.untilMs - POLL_MS || !this.workers.values().some((one) => one.isBusy)
+    ) {
+      permit.scope = "alone";
+      permit.hold!.untilMs = nowMs + permit.holdMs;
+    } else if (nowMs < permit.pollMs) return undefined;
+    permit.pollMs = undefined;
+    return permit;
   }
 
   /** The leader has a suspect that it grants only to an idle process. */
-  drain(turn: Turn, nowMs: number): void {
-    assert(turn.pollMs === undefined, "a drain follows a claim");
-    turn.hold ??= { sinceMs: nowMs, untilMs: nowMs + turn.holdMs, hasDelayed: false };
-    turn.pollMs = nowMs + POLL_MS;
+  drain(permit: Permit, nowMs: number): void {
+    assert(permit.pollMs === undefined, "a drain follows a claim");
+    permit.hold ??= { sinceMs: nowMs, untilMs: nowMs + permit.holdMs, hasDelayed: false };
+    permit.pollMs = nowMs + POLL_MS;
   }
 
-  started(turn: Turn): void {
-    if (turn.scope !== "alone") turn.hold = undefined;
+  started(permit: Permit): void {
+    if (permit.scope !== "alone") permit.hold = undefined;
   }
 
   /** Ordinary tasks that had to wait now get as much time, so that suspects cannot starve them. */
-  end(turn: Turn, nowMs: number): void {
-    if (turn !== this.#turn) return;
-    this.#turn = undefined;
-    if (!turn.hold?.hasDelayed) return;
-    const heldMs = Math.min(nowMs, turn.hold.untilMs) - turn.hold.sinceMs;
+  end(permit: Permit, nowMs: number): void {
+    if (permit !== this.#permit) return;
+    this.#permit = undefined;
+    if (!permit.hold?.hasDelayed) return;
+    const heldMs = Math.min(nowMs, permit.hold.untilMs) - permit.hold.sinceMs;
     this.#restUntilMs = nowMs + Math.max(MIN_REST_MS, heldMs);
   }
 
   /** Ends the drain of a worker that claims no more. */
   withdraw(worker: IsolatedWorker): void {
-    if (this.#turn?.worker === worker && this.#turn.pollMs !== undefined) this.#turn = undefined;
+    if (this.#permit?.worker === worker && this.#permit.pollMs !== undefined) {
+      this.#permit = undefined;
+    }
   }
 }

@@ -15,7 +15,7 @@ export class KeyLine {
   offersSuspect: boolean = false;
   /** Its rank among the ready keys. */
   priority: number = 0;
-  turn: number = 0;
+  rank: number = 0;
   /** When its rate limit ends, while it is among the throttled keys. */
   throttledUntilMs: number | undefined;
   heapIndex: number = -1;

@@ -53,7 +53,7 @@ const command = fc.oneof(
 
 /** Turns are the one thing that a new leader does not inherit. */
 function beginRound({ tasks, ready }) {
-  ready.isTurnOfKeys = false;
+  ready.areKeysNext = false;
   for (const name of [...tasks.keys()].sort()) {
     const { line } = tasks.get(name);
     for (const task of line ? [undefined, line.offered] : []) ready.offer(line, task);

@@ -4,26 +4,26 @@ import type { KeyLine } from "./key_line.ts";
 import { isMoreUrgent, type Task } from "./task.ts";
 
 const linePrecedes = (a: KeyLine, b: KeyLine): boolean =>
-  a.priority === b.priority ? a.turn < b.turn : a.priority > b.priority;
+  a.priority === b.priority ? a.rank < b.rank : a.priority > b.priority;
 
 /**
  * The tasks that can be claimed, highest priority first. Within a priority, keys take turns, tasks
  * without a key go oldest first, and the two kinds alternate. Turns are not stored: a new leader begins a new round.
  */
 export class ReadyTasks {
-  isTurnOfKeys: boolean = false;
+  areKeysNext: boolean = false;
   readonly #keyless = new Heap(isMoreUrgent);
   readonly #lines = new Heap(linePrecedes);
   /** The number of ready tasks for each priority other than 0. */
   readonly #counts = new Map<number, number>();
   #defaultCount = 0;
-  #lastTurn = 0;
+  #lastRank = 0;
 
   get first(): Task | undefined {
     const task = this.#keyless.first, line = this.#lines.first;
     if (task === undefined || line === undefined) return task ?? line?.offered;
     const isKeyFirst = line.priority === task.priority
-      ? this.isTurnOfKeys
+      ? this.areKeysNext
       : line.priority > task.priority;
     return isKeyFirst ? line.offered : task;
   }
@@ -73,7 +73,7 @@ export class ReadyTasks {
     line.offered = task;
     if (task === undefined) return;
     line.priority = task.priority;
-    line.turn = ++this.#lastTurn;
+    line.rank = ++this.#lastRank;
     this.#lines.add(line);
     this.#count(line.priority, 1);
   }

@@ -155,7 +155,7 @@ export class TaskIndex {
     const { line } = task, { rate } = this.policy;
     assert(task.status === "waiting", "only a waiting task is claimed");
     this.#leave(task);
-    this.#readyOf(task.isSuspect).isTurnOfKeys = line === undefined;
+    this.#readyOf(task.isSuspect).areKeysNext = line === undefined;
     if (line !== undefined) {
       if (!task.isStarted) line.unlink(task);
       task.isStarted = true;

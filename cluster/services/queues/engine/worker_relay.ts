@@ -21,7 +21,7 @@ import { queueCountersOf } from "../caller/counters.ts";
 import { MAX_BATCHED_WATCHES, type Watch } from "../caller/method.ts";
 import { sendCommand } from "../caller/send.ts";
 import { MAX_WATCH_MS } from "./watches.ts";
-import { leadersOf, sendWatch } from "../worker/worker_host.ts";
+import { leadersOf, sendWatch } from "./session_link.ts";
 
 const ACTION = "serve a client's worker";
 /** Leaders of releases up to 0.4.0 wait for a whole lease, which may outlast the client's stream. */
@@ -40,7 +40,7 @@ export interface WorkerIdentity {
 
 /** A request of a client worker. */
 export type RelayRequest =
-  /** The response is the JSON of `WorkerHost.leaders`. */
+  /** The response is the JSON of `LeaderLink.leaders`. */
   | WorkerIdentity & { readonly kind: "heartbeat" | "leave" }
   | { readonly kind: "heartbeats"; readonly workers: readonly WorkerIdentity[] }
   | Watch & { readonly kind: "watch" }

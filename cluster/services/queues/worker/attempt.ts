@@ -1,5 +1,5 @@
 import type { Claimed, Report } from "../core/commands.ts";
-import type { Turn } from "../core/isolation.ts";
+import type { Permit } from "../core/isolation.ts";
 import { encodeFailure } from "../caller/failures.ts";
 import { LazyAbort } from "../../../../kit/lazy_abort.ts";
 import type { Logger } from "../../../../kit/logger.ts";
@@ -17,7 +17,7 @@ export class Attempt {
   /** Unset while it waits for its turn. */
   startedMs: number | undefined;
   /** Set for a suspect. */
-  turn: Turn | undefined;
+  permit: Permit | undefined;
   cancelTimeout: (() => void) | undefined;
   readonly #abort: LazyAbort;
 

@@ -62,7 +62,7 @@ export class Backlogs {
 
   /** Makes sure that a watch waits at each leader. */
   watch(): void {
-    const { leaders } = this.#host;
+    const { leaders } = this.#host.link;
     if (this.#sessions !== leaders) this.#setLeaders(this.#sessions = leaders);
     for (const leader of this.#leaders.values()) {
       if (!leader.isWatching) this.#watch(leader).catch(this.#host.fail);
@@ -82,7 +82,7 @@ export class Backlogs {
     const { session, version } = leader;
     const request = { queue: this.#queue, session, version };
     leader.isWatching = true;
-    const ready = await this.#host.watch(request, this.#signal);
+    const ready = await this.#host.link.watch(request, this.#signal);
     if (ready === null) await pauseAtMost(clock, RETRY_MS, this.#signal);
     leader.isWatching = false;
     leader.version = ready?.version ?? version;

@@ -30,7 +30,7 @@ export class LeaseKeeper {
   constructor(host: WorkerHost, options: LeaseKeeperOptions) {
     this.#host = host;
     this.#options = options;
-    this.#core = new ClaimLeases(options.stalledAfterMs, host.sessionLeaseMs);
+    this.#core = new ClaimLeases(options.stalledAfterMs, host.link.sessionLeaseMs);
   }
 
   /** Call when a claim request is sent. */
@@ -41,7 +41,7 @@ export class LeaseKeeper {
 
   /** See {@link ClaimLeases.admit}. */
   admit(lease: ClaimLease, blockedMs: number): boolean {
-    const [nowMs, cover] = [this.#now(), this.#host.coverOf(lease.session)];
+    const [nowMs, cover] = [this.#now(), this.#host.link.coverOf(lease.session)];
     if (!this.#core.admit(lease, cover, nowMs, blockedMs)) return false;
     this.scheduleCheck(this.#core.check(lease, cover, nowMs));
     return true;
@@ -73,7 +73,7 @@ export class LeaseKeeper {
     for (const [lease, held] of Map.groupBy(this.#options.running, ([, lease]) => lease)) {
       const live = held.filter(([attempt]) => attempt.abortReason === undefined);
       if (live.length === 0) continue;
-      const cover = this.#host.coverOf(lease.session);
+      const cover = this.#host.link.coverOf(lease.session);
       const remainingMs = this.#core.check(lease, cover, nowMs);
       if (remainingMs <= 0) {
         for (const [attempt] of live) attempt.abort(leaseExpired());
@@ -101,7 +101,7 @@ export class LeaseKeeper {
     const claims = batch.map(([{ name, token }]) => [name, token] as const);
     for (const [, lease] of batch) this.#renewing.add(lease);
     try {
-      const response = await this.#host.send(partition, { type: "renew", queue, claims });
+      const response = await this.#host.link.send(partition, { type: "renew", queue, claims });
       const renewed = new Set<number>(JSON.parse(response!));
       for (const [attempt, lease] of batch) {
         if (renewed.has(attempt.token)) this.#core.renewed(lease, sentMs);

@@ -16,23 +16,13 @@ export class Reports {
   readonly #host: WorkerHost;
   readonly #queue: string;
   readonly #sent: () => void;
-  readonly #unconfirmed: Set<readonly Report[]>;
   readonly #batches = new Map<number, Report[]>();
   #unsentLength = 0;
 
-  /**
-   * @param unconfirmed Holds the batches that no leader has committed yet.
-   * @param sent Called when {@link size} falls.
-   */
-  constructor(
-    host: WorkerHost,
-    queue: string,
-    unconfirmed: Set<readonly Report[]>,
-    sent: () => void,
-  ) {
+  /** @param sent Called when {@link size} falls. */
+  constructor(host: WorkerHost, queue: string, sent: () => void) {
     this.#host = host;
     this.#queue = queue;
-    this.#unconfirmed = unconfirmed;
     this.#sent = sent;
   }
 
@@ -43,7 +33,7 @@ export class Reports {
     if (batch === undefined) {
       const reports = [report];
       this.#batches.set(partition, reports);
-      this.#unconfirmed.add(reports);
+      this.#host.unconfirmedReports.add(reports);
     } else if (batch.push(report) === MAX_BATCH) return this.flush();
     if ((this.#unsentLength += lengthOfReport(report)) > MAX_UNSENT_LENGTH) this.flush();
   }
@@ -52,7 +42,7 @@ export class Reports {
   commit(partition: number, report: Report): Promise<unknown> {
     const reports = [report];
     this.size++;
-    this.#unconfirmed.add(reports);
+    this.#host.unconfirmedReports.add(reports);
     return this.#sendBatch(partition, reports);
   }
 
@@ -75,9 +65,9 @@ export class Reports {
     claim: Extract<WorkerCommand, { readonly type: "claim" }>,
   ): Promise<string | null> {
     const reports = this.#batches.get(partition);
-    if (reports === undefined) return this.#host.send(partition, claim);
+    if (reports === undefined) return this.#host.link.send(partition, claim);
     this.#batches.delete(partition);
-    const response = this.#host.send(partition, { ...claim, reports });
+    const response = this.#host.link.send(partition, { ...claim, reports });
     this.#sendBatch(partition, reports, response).catch(this.#host.fail);
     return response;
   }
@@ -95,9 +85,9 @@ export class Reports {
    * repeated for as long as one can arrive, and often enough that its lease does not expire.
    */
   async cancel(partition: number, { session, id }: Claimant, claimMs: number): Promise<void> {
-    const { clock, lateClaimMs, stopped } = this.#host;
+    const { clock, link, stopped } = this.#host;
     const command = { type: "cancel", queue: this.#queue, session, id } as const;
-    const untilMs = clock.now() + lateClaimMs;
+    const untilMs = clock.now() + link.lateClaimMs;
     this.size++;
     await this.#send(partition, command, 1);
     await this.#send(partition, command, 0);
@@ -114,7 +104,7 @@ export class Reports {
   ): Promise<unknown> {
     const command = { type: "report", queue: this.#queue, reports } as const;
     return this.#send(partition, command, reports.length, first)
-      .then(() => this.#unconfirmed.delete(reports));
+      .then(() => this.#host.unconfirmedReports.delete(reports));
   }
 
   /** @param first The first attempt, if it is on its way already. */
@@ -126,7 +116,7 @@ export class Reports {
   ): Promise<void> {
     const host = this.#host;
     for (let isFirst = true; !host.stopped.aborted; isFirst = false) {
-      const response = isFirst && first ? first : host.send(partition, command);
+      const response = isFirst && first ? first : host.link.send(partition, command);
       const isSent = await response.then(() => true, () => false);
       if (isFirst) {
         this.size -= count;

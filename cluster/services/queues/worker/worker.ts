@@ -8,7 +8,7 @@ import { setMaxListeners } from "node:events";
 import type { ClusterError } from "../../../coordination/errors.ts";
 import type { ClaimLease } from "../core/claim_leases.ts";
 import { type Claimed, MAX_CLAIM, type Report, suspectsOf } from "../core/commands.ts";
-import type { Turn } from "../core/isolation.ts";
+import type { Permit } from "../core/isolation.ts";
 import { type LeaseTerms, parseTaskName } from "../core/records.ts";
 import type { QueueCounters } from "../caller/counters.ts";
 import type { WorkerHost } from "./worker_host.ts";
@@ -41,12 +41,6 @@ export interface WorkerSettings {
 /** The settings that can cross threads. */
 export type WorkerLimits = Omit<WorkerSettings, "handler">;
 
-/** The records that a member keeps of its workers. */
-export interface WorkerRecords {
-  readonly counters: QueueCounters;
-  readonly unconfirmedReports: Set<readonly Report[]>;
-}
-
 /** One worker of a queue, which runs tasks up to its concurrency. */
 export class TaskWorker {
   readonly #host: WorkerHost;
@@ -71,21 +65,15 @@ export class TaskWorker {
   #isUpdateDue = false;
   #isShuttingDown = false;
 
-  constructor(
-    host: WorkerHost,
-    settings: WorkerLimits,
-    runner: TaskRunner,
-    records?: WorkerRecords,
-  ) {
+  constructor(host: WorkerHost, settings: WorkerLimits, runner: TaskRunner) {
     const { queue, stalledAfterMs } = this.#settings = settings;
-    const unconfirmed = records?.unconfirmedReports ?? new Set();
     setMaxListeners(0, this.#closing.signal);
     this.#host = host;
     this.#runner = runner;
-    this.#counters = records?.counters;
+    this.#counters = host.link.countersOf?.(queue);
     if (this.#counters) this.#counters.workers++;
     this.#backlogs = new Backlogs(host, queue, this.#closing.signal, this.update);
-    this.#reports = new Reports(host, queue, unconfirmed, () => this.#finishClosing());
+    this.#reports = new Reports(host, queue, () => this.#finishClosing());
     this.#leases = new LeaseKeeper(host, {
       queue,
       stalledAfterMs,
@@ -95,6 +83,7 @@ export class TaskWorker {
     this.#timeouts = new Timeouts(host.clock);
     host.isolation.workers.add(this);
     this.#updateSoon();
+    host.link.open?.(this.#closing.signal, this.update);
   }
 
   /** The attempts whose handlers have not ended. */
@@ -119,7 +108,7 @@ export class TaskWorker {
   /** Sends reports, and claims for the free slots. */
   readonly update = (): void => {
     this.#isUpdateDue = false;
-    if (!this.#host.canReportInClaim(this.#settings.queue)) this.#reports.flush();
+    if (!this.#host.link.canReportInClaim(this.#settings.queue)) this.#reports.flush();
     if (!this.#closing.signal.aborted) this.#claimForFreeSlots();
     this.#reports.flush();
     this.#finishClosing();
@@ -171,7 +160,7 @@ export class TaskWorker {
   }
 
   #claimForFreeSlots(): void {
-    if (!this.#host.canClaim) return this.#leases.scheduleCheck();
+    if (!this.#host.link.canClaim) return this.#leases.scheduleCheck();
     if (this.#freeSlots > 0) this.#backlogs.watch();
     if (this.#freeSlots > 0 && this.#backlogs.suspects.size > 0) this.#claimSuspect();
     while (this.#freeSlots > 0) {
@@ -197,16 +186,16 @@ export class TaskWorker {
     const { suspects } = this.#backlogs;
     const partition = suspects.values().find((one) => !this.#claims.has(one));
     if (partition === undefined) return;
-    const turn = isolation.request(this, this.#settings.stalledAfterMs, clock.now());
-    if (turn === undefined) return this.#leases.scheduleCheck();
+    const permit = isolation.request(this, this.#settings.stalledAfterMs, clock.now());
+    if (permit === undefined) return this.#leases.scheduleCheck();
     suspects.delete(partition);
-    this.#claim(partition, 1, turn).catch(this.#host.fail);
+    this.#claim(partition, 1, permit).catch(this.#host.fail);
   }
 
-  async #claim(partition: number, limit: number, turn?: Turn): Promise<void> {
+  async #claim(partition: number, limit: number, permit?: Permit): Promise<void> {
     const host = this.#host;
     const { clock } = host;
-    const claimant = host.nextClaim();
+    const claimant = host.link.nextClaim();
     const { session, id, survives, addr } = claimant;
     const claim = { id, slots: limit, sentMs: clock.now() };
     this.#claims.set(partition, claim);
@@ -221,23 +210,23 @@ export class TaskWorker {
       id,
       limit,
       lease: survives === "nothing" ? undefined : terms,
-      scope: turn?.scope ?? "ordinary",
+      scope: permit?.scope ?? "ordinary",
     } as const;
     try {
       const response = await this.#reports.sendWithClaim(partition, command);
       // With no `await` between, or another claim could take the slots.
       this.#freeSlotsOf(claim);
-      this.#claimed(partition, lease, response!.split("\n"), turn);
+      this.#claimed(partition, lease, response!.split("\n"), permit);
     } catch (error) {
       this.#freeSlotsOf(claim);
-      if (turn) host.isolation.end(turn, clock.now());
+      if (permit) host.isolation.end(permit, clock.now());
       if ((error as ClusterError).outcome === "unknown") {
         this.#reports.cancel(partition, claimant, leaseMs).catch(host.fail);
       }
       if (!this.#closing.signal.aborted) this.#log("warn", "tasks could not be claimed", { error });
       this.update();
       await pauseAtMost(clock, CLAIM_RETRY_MS, this.#closing.signal);
-      if (turn) this.#backlogs.suspects.add(partition);
+      if (permit) this.#backlogs.suspects.add(partition);
       else this.#backlogs.restore(partition);
     }
     this.#claims.delete(partition);
@@ -249,23 +238,23 @@ export class TaskWorker {
     claim.slots = 0;
   }
 
-  #claimed(partition: number, lease: ClaimLease, lines: readonly string[], turn?: Turn): void {
+  #claimed(partition: number, lease: ClaimLease, lines: readonly string[], permit?: Permit): void {
     const [tasks, remaining] = JSON.parse(lines[0]!) as Claimed;
     const { clock, isolation, logger } = this.#host;
     this.#backlogs.add(partition, remaining);
-    if (turn) {
-      if (tasks.length > 0) isolation.started(turn);
-      else if (suspectsOf(remaining) === undefined) isolation.end(turn, clock.now());
-      else isolation.drain(turn, clock.now());
+    if (permit) {
+      if (tasks.length > 0) isolation.started(permit);
+      else if (suspectsOf(remaining) === undefined) isolation.end(permit, clock.now());
+      else isolation.drain(permit, clock.now());
     }
     const attempts: Attempt[] = [];
     tasks.forEach((claimed, index) => {
       const [name, , token] = claimed, data = lines[index + 1]!;
       if (data === "" || this.#freeSlots + this.#heldSlots <= 0) {
-        return this.#report(partition, [name, token, "released"], turn);
+        return this.#report(partition, [name, token, "released"], permit);
       }
       const attempt = new Attempt(partition, claimed, data, logger);
-      attempt.turn = turn;
+      attempt.permit = permit;
       this.#running.set(attempt, lease);
       attempts.push(attempt);
     });
@@ -338,15 +327,15 @@ export class TaskWorker {
       this.#counters.attempts[outcome]++;
       this.#counters.durations.add(this.#host.clock.now() - attempt.startedMs);
     }
-    this.#report(attempt.partition, report, attempt.turn);
+    this.#report(attempt.partition, report, attempt.permit);
     this.#updateSoon();
   }
 
   /** A suspect stays isolated until its report is committed, or the next crash would count against it. */
-  #report(partition: number, report: Report, turn: Turn | undefined): void {
-    if (turn === undefined) return this.#reports.add(partition, report);
+  #report(partition: number, report: Report, permit: Permit | undefined): void {
+    if (permit === undefined) return this.#reports.add(partition, report);
     this.#reports.commit(partition, report).then(() => {
-      this.#host.isolation.end(turn, this.#host.clock.now());
+      this.#host.isolation.end(permit, this.#host.clock.now());
       this.#updateSoon();
     }).catch(this.#host.fail);
   }

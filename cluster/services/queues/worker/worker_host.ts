@@ -3,12 +3,12 @@
  *
  * @module
  */
-import { memberWithSession, type State } from "../../../coordination/core/state.ts";
 import type { MemberContext } from "../../../coordination/member_context.ts";
 import type { SessionCover, Survival } from "../core/claim_leases.ts";
-import type { Command, Renewal } from "../core/commands.ts";
+import type { Command, Renewal, Report } from "../core/commands.ts";
 import type { Isolation } from "../core/isolation.ts";
-import { type Ready, WATCH, type Watch } from "../caller/method.ts";
+import type { QueueCounters } from "../caller/counters.ts";
+import type { Ready, Watch } from "../caller/method.ts";
 
 /** A request of a worker to a partition's leader. Only `claim` is not idempotent. */
 export type WorkerCommand =
@@ -24,43 +24,48 @@ export interface Claimant {
   readonly addr?: string | undefined;
 }
 
-/** The services that a worker needs from its member or client. */
-export interface WorkerHost extends
-  Pick<
-    MemberContext,
-    "clock" | "wallMs" | "defer" | "logger" | "application" | "pacer" | "fail"
-  > {
-  /** Aborts when nothing more can be sent. */
+/** The parts of a member or client that its workers use. */
+export type WorkerProcess = Pick<
+  MemberContext,
+  "clock" | "wallMs" | "defer" | "logger" | "application" | "pacer"
+>;
+
+/** The surroundings of one worker. Members and clients differ only in `link`. */
+export interface WorkerHost extends WorkerProcess, Pick<LeaderLink, "fail"> {
+  readonly link: LeaderLink;
+  /** Aborts when the member or client has closed, after which nothing can be sent. */
   readonly stopped: AbortSignal;
-  /** Shared by all workers of the member or client. */
+  /** All workers of the member or client share this, since a crash would end them all. */
   readonly isolation: Isolation;
+  /** The batches of reports that no leader has committed yet, including those of closed workers. */
+  readonly unconfirmedReports: Set<readonly Report[]>;
+}
+
+/**
+ * A worker's way to the leaders, and the terms on which it holds claims. A member's session covers its
+ * claims (`engine/session_link.ts`), whereas a client renews a lease on each (`client/lease_links.ts`).
+ */
+export interface LeaderLink {
+  /** Whether the worker may send a claim now. While this is false, the worker polls it. */
   readonly canClaim: boolean;
-  /** `Infinity` for a client. */
+  /** The length of the lease on a member's session. It is `Infinity` for a client, which has none. */
   readonly sessionLeaseMs: number;
-  /** For how long a claim request that was given up may still reach a leader. */
+  /** A claim request that the worker has given up may still reach a leader for this long. */
   readonly lateClaimMs: number;
   /** The sessions of the members that lead partitions. A change makes a new array. */
   readonly leaders: readonly number[];
+  /** Gets an error that is a bug in the worker. It stops a member, and a client logs it. */
+  readonly fail: (error: unknown) => void;
+  /** Starts the work that the link does until `closing` aborts. It calls `changed` when `leaders` has. */
+  open?(closing: AbortSignal, changed: () => void): void;
+  /** Returns a queue's counters. A client has none, since the member that relays for it counts. */
+  countersOf?(queue: string): QueueCounters;
   nextClaim(): Claimant;
-  /** Whether leaders accept reports in a claim, and the claim would leave at once. */
+  /** Whether reports may travel in a claim: leaders must accept that, and no policy may delay the claim. */
   canReportInClaim(queue: string): boolean;
   coverOf(session: number): SessionCover;
   /** See `WatchBatches.watch`. */
   watch(request: Watch, signal: AbortSignal): Promise<Ready | null>;
-  /** Rejects as a call to a store does. */
+  /** Sends a command to a partition's leader. It rejects as a call to a store does. */
   send(partition: number, command: WorkerCommand): Promise<string | null>;
-}
-
-/** See {@link WorkerHost.leaders}. */
-export function leadersOf({ partitions }: State): readonly number[] {
-  return [...new Set(partitions.flatMap(({ leader }) => leader?.session ?? []))];
-}
-
-/** Sends a watch to the member whose session it names. */
-export async function sendWatch(
-  { state, rpc }: MemberContext,
-  request: Watch,
-): Promise<Ready | null> {
-  const leader = memberWithSession(state, request.session);
-  return leader ? await rpc.request(leader.addr, WATCH, request).catch(() => null) : null;
 }

@@ -3,6 +3,8 @@
  *
  * @module
  */
+import { ClusterError } from "../../../coordination/errors.ts";
+
 const MIB = 1024 * 1024;
 
 export const MAX_NAME_LENGTH = 200;
@@ -37,4 +39,12 @@ export const GOSSIP_TIMEOUT_MS = 5_000;
 
 export function isChannelName(name: unknown): boolean {
   return typeof name === "string" && name !== "" && name.length <= MAX_NAME_LENGTH;
+}
+
+/** The error for a message beyond {@link MAX_OUTBOX_BYTES}. */
+export function outboxFull(): ClusterError {
+  return new ClusterError(
+    "overloaded",
+    `Cannot publish as at most ${MAX_OUTBOX_BYTES} bytes may wait to be sent: lower the rate`,
+  );
 }

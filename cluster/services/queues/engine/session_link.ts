@@ -1,31 +1,24 @@
 import { hasFeature } from "../../../coordination/core/features.ts";
-import { memberOf, type State } from "../../../coordination/core/state.ts";
-import { Isolation } from "../core/isolation.ts";
+import { memberOf, memberWithSession, type State } from "../../../coordination/core/state.ts";
+import { queueCountersOf } from "../caller/counters.ts";
+import { type Ready, WATCH, type Watch } from "../caller/method.ts";
 import { policiesOf } from "../caller/policies.ts";
 import { sendCommand } from "../caller/send.ts";
 import { HAS_CLAIMED } from "./silent_members.ts";
 import { WatchBatches } from "../worker/watch_batches.ts";
-import { leadersOf, sendWatch, type WorkerHost } from "../worker/worker_host.ts";
+import type { LeaderLink } from "../worker/worker_host.ts";
 import type { StoreContext } from "../../../store/caller/member.ts";
 
-/** Creates the host of all workers of a member. */
-export function memberHost(context: StoreContext, stopped: AbortSignal): WorkerHost {
-  const { clock, local, logger, monitor, wallMs, defer, application, pacer, fail, tolerate } =
-    context;
+/** Creates the link that all workers of a member share. They claim under the member's session. */
+export function sessionLink(context: StoreContext): LeaderLink {
+  const { clock, local, monitor, defer, application, fail, tolerate } = context;
   let lastClaimId = 0;
   let firstSession = Infinity;
   let known: { readonly state: State; readonly leaders: readonly number[] } | undefined;
   context.rpc.respond(HAS_CLAIMED, (session) => session >= firstSession);
   return {
-    clock,
-    wallMs,
-    defer,
-    logger,
-    application,
-    pacer,
     fail,
-    stopped,
-    isolation: new Isolation(),
+    countersOf: (queue) => queueCountersOf(context).of(queue),
     sessionLeaseMs: local.leaseMs,
     // A leader rejects a request once a later one of the same member shows that it was given up.
     lateClaimMs: 0,
@@ -61,4 +54,18 @@ export function memberHost(context: StoreContext, stopped: AbortSignal): WorkerH
     watch: new WatchBatches((request) => sendWatch(context, request), defer, tolerate).watch,
     send: (partition, command) => sendCommand(context, partition, command),
   };
+}
+
+/** See {@link LeaderLink.leaders}. */
+export function leadersOf({ partitions }: State): readonly number[] {
+  return [...new Set(partitions.flatMap(({ leader }) => leader?.session ?? []))];
+}
+
+/** Sends a watch to the member whose session it names. */
+export async function sendWatch(
+  { state, rpc }: StoreContext,
+  request: Watch,
+): Promise<Ready | null> {
+  const leader = memberWithSession(state, request.session);
+  return leader ? await rpc.request(leader.addr, WATCH, request).catch(() => null) : null;
 }

@@ -1,6 +1,6 @@
 import { Queue } from "../../../../kit/pure/queue.ts";
 import { MAX_BACKLOG_BYTES, MAX_TOTAL_BACKLOG_BYTES, REFERENCE_BYTES } from "./limits.ts";
-import { type Message, sizeOf } from "./wire.ts";
+import { type Message, sizeOf } from "./message.ts";
 
 /** A message, or `null` for a gap. */
 export type Delivery = Message | null;

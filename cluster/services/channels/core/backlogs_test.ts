@@ -2,7 +2,7 @@
 import { describe, it } from "node:test";
 import { assertEquals } from "@std/assert";
 import { Backlog, Backlogs } from "./backlogs.ts";
-import { Inboxes } from "./inboxes.ts";
+import { Inboxes } from "../engine/inboxes.ts";
 
 const MIB = 1024 * 1024;
 const large = { channel: "news", text: "x".repeat(MIB - 64) };
