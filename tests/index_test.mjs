@@ -110,6 +110,7 @@ import "../cluster/services/bullmq/core/step_size_test.ts";
 import "../cluster/services/bullmq/engine/leader_test.ts";
 import "../cluster/services/bullmq/engine/lock_clock_test.ts";
 import "../cluster/services/bullmq/engine/waiters_test.ts";
+import "../cluster/services/channels/api/subscribers_test.ts";
 import "../cluster/services/channels/core/backlogs_test.ts";
 import "../cluster/services/channels/engine/outbox_test.ts";
 import "../cluster/services/channels/engine/wire_test.ts";

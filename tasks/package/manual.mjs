@@ -31,6 +31,7 @@ export function manualFiles() {
     "cluster/services/bullmq/README.md",
     "adapters/rate-limit/README.md",
     "cluster/coordination/README.md",
+    "cluster/services/channels/README.md",
     "cluster/services/jobs/README.md",
     "cluster/services/objects/README.md",
     "cluster/services/queues/README.md",

@@ -249,6 +249,20 @@ describe("a listener", () => {
     assertEquals(heard, [0, 1, 2, GAP, 3]);
   });
 
+  it("that waits for nothing gets a publisher's messages in order across channels", async () => {
+    const { world, members: [a, b] } = await clusterOf("ab");
+    const heard = [];
+    // deno-lint-ignore require-await
+    const record = async (i) => void heard.push(i);
+    await channel(a, "x").subscribe(record);
+    await channel(a, "y").subscribe(async (i) => await record(i));
+    await channel(a, "z").subscribe((i) => void heard.push(i));
+    await channel(a, "x").subscribe(() => new Promise(() => {}));
+    await Promise.all(range(300).map((i) => channel(b, "xxxxxyyz"[i % 8]).publish(i)));
+    await world.advance(100);
+    assertEquals(heard, range(300));
+  });
+
   it("that is too slow loses its backlog, and no other listener does", async () => {
     const { world, members: [a], warnings } = await clusterOf("a");
     const [heard, gate] = [[], Promise.withResolvers()];

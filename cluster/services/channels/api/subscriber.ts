@@ -1,14 +1,15 @@
 import { callGuarded } from "../../../../kit/guard.ts";
-import { decodeValue } from "../../../store/values.ts";
 import { Backlog, type Backlogs, type SharedMessage } from "../core/backlogs.ts";
-import { detached } from "../../../../kit/context.ts";
-import type { Pacer } from "../../../../kit/scheduling/pacer.ts";
+import type { Message } from "../core/message.ts";
+import type { Dispatcher, Recipient } from "./dispatcher.ts";
 
 /** What all subscribers of a member share. */
 export interface SubscriberHost {
   readonly totals: { delivered: number; gaps: number };
   readonly backlogs: Backlogs;
-  readonly pacer: Pacer;
+  readonly dispatcher: Dispatcher;
+  /** Returns the value for one listener. */
+  decode(message: Message): unknown;
   log(level: "warn" | "error", message: string, channel: string, error?: unknown): void;
 }
 
@@ -19,29 +20,36 @@ export interface Callbacks {
 }
 
 /** Calls one listener with one message at a time, and buffers while it is busy or waits for its turn. */
-export class Subscriber {
+export class Subscriber implements Recipient {
   readonly channel: string;
+  readonly id: number;
   /** Whether `subscribe()` has resolved or a message has arrived. Before that nothing can be missed. */
   isActive: boolean = false;
+  heapIndex: number = -1;
+  nextSequence: number = 0;
+  busySince: number | undefined;
   readonly #callbacks: Callbacks;
   readonly #host: SubscriberHost;
   #backlog: Backlog | undefined;
-  #isBusy = false;
   #isClosed = false;
 
-  constructor(channel: string, callbacks: Callbacks, host: SubscriberHost) {
+  constructor(channel: string, id: number, callbacks: Callbacks, host: SubscriberHost) {
     this.channel = channel;
+    this.id = id;
     this.#callbacks = callbacks;
     this.#host = host;
   }
 
-  /** @param value The decoded text, if subscribers may share it. */
-  push(shared: SharedMessage, value: unknown): void {
+  /** The caller must run the dispatcher afterwards. */
+  push(shared: SharedMessage): void {
     if (this.#isClosed) return;
     this.isActive = true;
-    if (!this.#isBusy && this.#takeTurn()) return this.#call(shared.message.text, value);
+    if (this.busySince === undefined && this.#host.dispatcher.isIdle) {
+      return this.#call(shared.message);
+    }
     this.#backlog ??= new Backlog(this.#host.backlogs, () => this.#reportOverflow());
     this.#backlog.push(shared);
+    if (this.#backlog.size === 1) this.#joinLine();
   }
 
   /** Calls `onGap` after the messages that preceded the gap. */
@@ -51,47 +59,54 @@ export class Subscriber {
     else this.#callOnGap();
   }
 
+  deliverNext(): void {
+    const message = this.#backlog!.shift();
+    this.#joinLine();
+    if (message === null) this.#callOnGap();
+    else this.#call(message);
+  }
+
   close(): void {
     this.#isClosed = true;
     this.#backlog?.close();
+    this.#host.dispatcher.delete(this);
   }
 
-  #call(text: string, value: unknown): void {
+  /** Takes the place of its oldest message in the dispatcher's line, or none without a backlog. */
+  #joinLine(): void {
+    const { dispatcher } = this.#host;
+    dispatcher.delete(this);
+    if (!this.#backlog?.size) return;
+    this.nextSequence = this.#backlog.nextSequence;
+    dispatcher.add(this);
+  }
+
+  #call(message: Message): void {
     const { listener } = this.#callbacks;
     try {
-      const message = value === undefined ? decodeValue(text) : value;
+      const value = this.#host.decode(message);
       this.#host.totals.delivered++;
-      const result = listener(message) as PromiseLike<unknown> | undefined;
+      const result = listener(value) as PromiseLike<unknown> | undefined;
       if (typeof result?.then !== "function") return;
       Promise.resolve(result).then(() => this.#resume(), (error) => {
         this.#logFailure(error);
         this.#resume();
       });
-      this.#isBusy = true;
+      this.busySince = this.#host.dispatcher.microtasks;
     } catch (error) {
       this.#logFailure(error);
     }
   }
 
-  /** Returns whether the listener may run now. Otherwise it is busy until a later slice. */
-  #takeTurn(): boolean {
-    const { pacer } = this.#host;
-    if (pacer.hasTime) return true;
-    this.#isBusy = true;
-    pacer.resume(() => detached(() => this.#resume()));
-    return false;
-  }
-
   #resume(): void {
-    this.#isBusy = false;
-    while (!this.#isBusy && this.#backlog?.size && this.#takeTurn()) {
-      const message = this.#backlog.shift();
-      if (message === null) this.#callOnGap();
-      else this.#call(message.text, undefined);
-    }
+    this.busySince = undefined;
+    if (this.heapIndex >= 0) return;
+    this.#joinLine();
+    this.#host.dispatcher.run();
   }
 
   #reportOverflow(): void {
+    this.#host.dispatcher.delete(this);
     this.#host.log(
       "warn",
       "dropped messages, as a channel's listener is too slow: make it faster, or return no promise from it",

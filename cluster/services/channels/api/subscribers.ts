@@ -1,9 +1,10 @@
 import { ClusterError } from "../../../coordination/errors.ts";
 import { detached } from "../../../../kit/context.ts";
 import { LogThrottle } from "../../../../kit/logger.ts";
-import { decodeShared } from "../../../store/values.ts";
+import { decodeShared, decodeValue } from "../../../store/values.ts";
 import { Backlogs } from "../core/backlogs.ts";
 import { MAX_SUBSCRIPTIONS } from "../core/limits.ts";
+import { Dispatcher } from "./dispatcher.ts";
 import { type Callbacks, Subscriber, type SubscriberHost } from "./subscriber.ts";
 import type { Message } from "../core/message.ts";
 import type { Engine } from "../../../coordination/engine.ts";
@@ -17,17 +18,20 @@ export type SubscribersContext = Pick<Engine, "pacer" | "defer" | "clock" | "log
 export class Subscribers implements SubscriberHost {
   readonly totals: SubscriberHost["totals"] = { delivered: 0, gaps: 0 };
   readonly backlogs: Backlogs = new Backlogs();
-  readonly pacer: Engine["pacer"];
+  readonly dispatcher: Dispatcher;
   size: number = 0;
   readonly #context: SubscribersContext;
   readonly #channels = new Map<string, Set<Subscriber>>();
   readonly #throttle = new LogThrottle(LOG_PERIOD_MS);
   /** The subscribers that have yet to hear of a gap. */
   readonly #gaps = new Set<Subscriber>();
+  #subscriptions = 0;
+  /** The last message that was decoded, and its value if listeners may share it. */
+  #decoded: { readonly message: Message; readonly shared: unknown } | undefined;
 
   constructor(context: SubscribersContext) {
     this.#context = context;
-    this.pacer = context.pacer;
+    this.dispatcher = new Dispatcher(context.pacer);
   }
 
   /** @throws {ClusterError} `overloaded` */
@@ -38,7 +42,7 @@ export class Subscribers implements SubscriberHost {
         `Cannot subscribe as a member or client may have at most ${MAX_SUBSCRIPTIONS} subscriptions: close those that are no longer used`,
       );
     }
-    const subscriber = new Subscriber(channel, callbacks, this);
+    const subscriber = new Subscriber(channel, this.#subscriptions++, callbacks, this);
     this.#channels.set(channel, (this.#channels.get(channel) ?? new Set()).add(subscriber));
     this.size++;
     return subscriber;
@@ -61,13 +65,22 @@ export class Subscribers implements SubscriberHost {
       for (const message of messages) {
         const subscribers = this.#channels.get(message.channel);
         if (subscribers === undefined) continue;
-        const value = decodeShared(message.text);
         const shared = this.backlogs.share(message);
         // A copy, since a listener that subscribes again would get the same message for ever.
-        for (const subscriber of [...subscribers]) subscriber.push(shared, value);
+        for (const subscriber of [...subscribers]) subscriber.push(shared);
         this.backlogs.trim();
       }
+      this.dispatcher.run();
+      this.#decoded = undefined;
     });
+  }
+
+  /** The listeners of a message are called one after another, so one value serves them all. */
+  decode(message: Message): unknown {
+    if (this.#decoded?.message !== message) {
+      this.#decoded = { message, shared: decodeShared(message.text) };
+    }
+    return this.#decoded.shared ?? decodeValue(message.text);
   }
 
   /** Tells every subscriber, once per turn and before any later message: a lost message's channel is unknown. */

@@ -35,7 +35,7 @@ export interface Channel<T> {
    * or else cause `onGap`. An unreachable member delays that by at most two leases.
    *
    * Objects and arrays arrive frozen. If the listener returns a promise, the next message waits for
-   * it. Its errors are logged.
+   * it, and may be overtaken by those of other subscriptions. Its errors are logged.
    *
    * @throws {ClusterError} `upgradePending`; `overloaded` beyond 100,000 subscriptions on this member.
    * @throws {Error} Before the member has started; `StoppedError` from `close()` on.

@@ -63,6 +63,11 @@ export class Backlog {
     return (this.#queue.at(0) ?? this.#queue.at(1)!).sequence;
   }
 
+  /** The place of the next delivery in the order of arrival. A gap precedes every message. */
+  get nextSequence(): number {
+    return this.#queue.at(0)?.sequence ?? -1;
+  }
+
   push(shared: SharedMessage): void {
     const bytes = sizeOf(shared.message.text);
     this.#queue.push(shared);
