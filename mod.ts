@@ -58,6 +58,7 @@
 
 // Partitions with leaders.
 export { Cluster, ClusterError, etcd, gossip, memory, postgres, raft } from "./cluster/mod.ts";
+export { UNCHANGED, type UpdateInstruction, withTtl } from "./cluster/mod.ts";
 export type { ClusterHealth, ClusterOptions, JoinOptions, MemberOptions } from "./cluster/mod.ts";
 export type { Encryption } from "./kit/secrets.ts";
 export type { ClusterEventMap, ClusterListeners, PartitionMove, Rebalance } from "./cluster/mod.ts";

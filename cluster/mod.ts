@@ -37,6 +37,7 @@ export type {
   StoreOptions,
   WriteOptions,
 } from "./store/types.ts";
+export { UNCHANGED, type UpdateInstruction, withTtl } from "./store/update_results.ts";
 export type { Held } from "./coordination/leaderships.ts";
 export type { ClusterHealth } from "./member/monitoring/health.ts";
 export type {

@@ -21,7 +21,10 @@ export function upgradePending(state: State, action: string, feature: Feature): 
   const level = levelFor(feature);
   const old = state.members.filter((member) => !supports(member, level))
     .map(({ name, session }) => session === undefined ? `${name} (down)` : name);
-  const remedy = old.length === 0
+  // The state of a client lists no members.
+  const remedy = state.members.length === 0
+    ? "upgrade @ck/cluster, or raise 'maxProtocol', on them"
+    : old.length === 0
     ? "the upgrade is not committed yet, so try again"
     : `upgrade @ck/cluster, or raise 'maxProtocol', on ${listed(old, ", ")}`;
   return new ClusterError(

@@ -4,6 +4,7 @@
  * @module
  */
 import type { CallOptions } from "../../kit/calls.ts";
+import type { UpdateInstruction } from "./update_results.ts";
 
 /** Options of `cluster.store()`. `evict` and `maxBytes` are the store's policy in the whole cluster: naming either replaces both. */
 export interface StoreOptions {
@@ -123,12 +124,13 @@ export interface Store<V> {
   increment(key: string, amount?: number, options?: WriteOptions): Promise<StoreEntry<number>>;
   /**
    * Replaces a value by the result of `change`, and returns it; `undefined` deletes. Concurrent
-   * callers take turns. `change` is synchronous, and may be called again. The TTL is set only when
-   * the key is created.
+   * callers take turns. `change` is synchronous, and may be called again. The option `ttlMs` applies
+   * only when the key is created. `change` can return `withTtl(value, ttlMs)` to replace the TTL
+   * too, or `UNCHANGED` to leave both alone, in which case the call returns the current value.
    */
   update(
     key: string,
-    change: (old: V | undefined) => V | undefined,
+    change: (old: V | undefined) => V | undefined | UpdateInstruction<V>,
     options?: WriteOptions,
   ): Promise<V | undefined>;
   /**

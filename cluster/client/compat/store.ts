@@ -3,7 +3,10 @@ import type { UnorderedOptions } from "../../member/client_service.ts";
 import { MAX_LENGTH, pack, READERS, unpack } from "../../member/relay/protocol.ts";
 import type { ClientPage, StoreMethod } from "../../member/compat/client_requests.ts";
 import { encodeStored } from "../../store/values.ts";
+import { contentOf, type UpdateInstruction } from "../../store/update_results.ts";
+import { NO_STATE } from "../../coordination/core/state.ts";
 import { ClusterError } from "../../coordination/errors.ts";
+import { upgradePending } from "../../coordination/protocol.ts";
 import { assertKnown } from "../../../kit/pure/options.ts";
 import {
   AWAIT_PENDING_WRITES,
@@ -91,14 +94,16 @@ export function clientStore<V>(
 
   async function swapUntilDone(
     key: string,
-    change: (old: V | undefined) => V | undefined,
+    change: (old: V | undefined) => V | undefined | UpdateInstruction<V>,
     [options, own]: ReturnType<typeof split>,
   ): Promise<V | undefined> {
     const { timeoutMs } = session.context.settings;
     const untilMs = session.context.scopes.clock.now() + timeoutMs;
     let expected = await read("get", key, own.signal ? { signal: own.signal } : {});
     do {
-      const value = packStored(change(unpack(expected) as V));
+      const next = contentOf(change(unpack(expected) as V));
+      if (next.ttlMs !== undefined) throw upgradePending(NO_STATE, "use withTtl()", "updateTtl");
+      const value = next.keepsValue ? expected : packStored(next.value);
       const request = { type: "swap", store, key, expected, value, options } as const;
       const response = await session.requestUnordered(request, own);
       if (response.type === "result") return unpack(response.value) as V;
@@ -172,12 +177,7 @@ export function clientStore<V>(
       return await (options.signal ? abortable(result, options.signal) : result);
     },
     getOrSet: () =>
-      Promise.reject(
-        new ClusterError(
-          "upgradePending",
-          "Cannot call getOrSet() from a client as all members must support protocol version 7: upgrade @ck/cluster, or raise 'maxProtocol', on them",
-        ),
-      ),
+      Promise.reject(upgradePending(NO_STATE, "call getOrSet() from a client", "clientOperations")),
     async *list(options = {}) {
       for await (const { entries } of pages("scan", options)) {
         for (const [key, value] of entries) {

@@ -136,6 +136,8 @@ const LEVELS = {
   requestOrder: 8,
   /** The runs of a partition share one sequence of tokens, so a member can forget the last run of a disposed job. */
   retiredRuns: 8,
+  /** The operation `swapWithTtl`, with which an update replaces the TTL. */
+  updateTtl: 8,
 } as const;
 
 /** The name of a feature. */

@@ -45,8 +45,8 @@ export class Call {
   readonly weight: number;
   readonly readLocally: CallSettings["readLocally"];
   operation: Operation;
-  /** Set by a handler that has to wait for the operation to go on with. */
-  nextOperation: Promise<Operation> | undefined;
+  /** Set by a handler that has to wait. It resolves to the handler that goes on with the same result. */
+  nextHandler: Promise<ResultHandler<unknown>> | undefined;
   request: RequestId | undefined;
   /** Within its partition and window; 0 until it is admitted. */
   sequence: number = 0;

@@ -7,7 +7,7 @@
  *
  * @module
  */
-import { operation } from "../core/operation.ts";
+import { isSwap, operation } from "../core/operation.ts";
 import type { Call } from "./call.ts";
 import { KeyIndex } from "./key_index.ts";
 
@@ -206,7 +206,7 @@ function isWrite({ operation: { type } }: Call): boolean {
 
 /** Whether a later write may be sent behind this call. An update takes two requests. */
 function isPipelined({ operation: { type } }: Call): boolean {
-  return type !== "get" && type !== "reserve" && type !== "swap";
+  return type !== "get" && type !== "reserve" && !isSwap(type);
 }
 
 /** A write does not run beside an earlier `get`, whose retry would see it. */

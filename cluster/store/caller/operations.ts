@@ -7,7 +7,7 @@
 import { hasFeature } from "../../coordination/core/features.ts";
 import type { Returned } from "../../coordination/engine.ts";
 import { namedRequest } from "../core/deduplication.ts";
-import { type Done, type Operation, operation, type Value } from "../core/operation.ts";
+import { type Done, isSwap, type Operation, operation, type Value } from "../core/operation.ts";
 import type { CallStats } from "../stats.ts";
 import type { ReadOptions } from "../types.ts";
 import type { ResultHandler, Served } from "./call.ts";
@@ -35,6 +35,14 @@ export interface WriteSettings {
   readonly signal?: AbortSignal | undefined;
   /** For a caller on the engine's thread. It costs less than to pace the promise. */
   readonly isPaced?: boolean;
+}
+
+/** The encoded result of an update's function. It crosses threads. */
+export interface Replacement {
+  /** `undefined` keeps the value. */
+  readonly text: Text | undefined;
+  /** `undefined` keeps the TTL of an existing key. */
+  readonly ttlMs: number | undefined;
 }
 
 /** The result of a read. */
@@ -88,12 +96,12 @@ export class StoreOperations {
     ) as Promise<WriteResult<Type>>;
   }
 
-  /** Resolves to the value that was written. */
+  /** Resolves to the value that the key has afterwards. */
   update(
     store: string,
     partition: number,
     key: string,
-    change: (old: Text) => Returned<Text>,
+    change: (old: Text) => Returned<Replacement>,
     ttlMs: number,
     settings: WriteSettings = NO_SETTINGS,
   ): Promise<Text | undefined> {
@@ -103,7 +111,7 @@ export class StoreOperations {
     return this.#run(store, partition, first, settings, (result, call) => {
       const sent = call.operation;
       if (result.type === "done") return result.result === undefined ? sent.text : result.result;
-      if (sent.type === "swap" && reservationMs > 0) {
+      if (isSwap(sent.type) && reservationMs > 0) {
         reservationMs = Math.min(2 * reservationMs, context.local.leaseMs);
         return void (call.operation = {
           ...sent,
@@ -113,10 +121,23 @@ export class StoreOperations {
         });
       }
       const { text: old, position } = result as Value;
-      const swap = (text: Text): Operation => ({ ...sent, type: "swap", text, argument: position });
-      const text = change(old);
-      if (text instanceof Promise) call.nextOperation = text.then(swap);
-      else call.operation = swap(text);
+      const apply = (next: Replacement): Text | undefined => {
+        // An update that declines is a read. It still writes the old value back if a repetition
+        // of its `id` must find its result, or if an earlier attempt may yet take effect.
+        const isRead = next.text === undefined && next.ttlMs === undefined &&
+          settings.id === undefined && call.openWrites === 0;
+        if (isRead) return old;
+        call.operation = {
+          ...sent,
+          type: next.ttlMs === undefined ? "swap" : "swapWithTtl",
+          text: next.text === undefined ? old : next.text,
+          argument: position,
+          ttlMs: next.ttlMs ?? ttlMs,
+        };
+      };
+      const next = change(old);
+      if (!(next instanceof Promise)) return apply(next);
+      call.nextHandler = next.then((next) => () => apply(next));
     });
   }
 

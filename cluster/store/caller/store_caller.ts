@@ -14,6 +14,7 @@ import { type Callback, UnsendableError } from "../../../transport/rpc/method.ts
 import {
   AWAIT_COMMIT,
   isRead,
+  isSwap,
   type Operation,
   operation,
   OrderStamp,
@@ -339,15 +340,21 @@ export class StoreCaller {
       }
     }
     if (operation.type === "read" && result.type === "done") result = valueOfRead(result);
+    this.#handle(call, call.handle, result);
+  }
+
+  #handle(call: Call, handle: ResultHandler<unknown>, result: Served): void {
+    const { operation } = call;
     let value: unknown;
-    call.nextOperation = undefined;
+    call.nextHandler = undefined;
     try {
-      value = call.handle(result, call);
+      value = handle(result, call);
     } catch (error) {
       return this.#fail(call, error);
     }
     if (call.operation !== operation) return this.#attempt(call);
-    if (call.nextOperation !== undefined) return this.#continue(call);
+    if (call.nextHandler !== undefined) return this.#continue(call, result);
+    if (operation.type === "reserve" && result.type === "value") this.#unreserve(call);
     this.#settle(call, call.outcome.resolve, value);
     this.#finish(call, true);
   }
@@ -362,29 +369,27 @@ export class StoreCaller {
   }
 
   /** A new leader may serve the call again meanwhile, and then only the later result counts. */
-  #continue(call: Call): void {
-    const awaited = call.nextOperation!;
-    awaited.then((next) => {
-      if (call.nextOperation !== awaited) return;
-      call.operation = next;
-      this.#attempt(call);
-    }, (error) => call.nextOperation === awaited && this.#fail(call, error)).catch(
-      this.#context.fail,
-    );
+  #continue(call: Call, result: Served): void {
+    const awaited = call.nextHandler!;
+    const isCurrent = () => call.nextHandler === awaited && !call.isFinished;
+    awaited.then(
+      (handle) => isCurrent() && this.#handle(call, handle, result),
+      (error) => isCurrent() && this.#fail(call, error),
+    ).catch(this.#context.fail);
+  }
+
+  /** Ends the turn of an update that will not write. If this is lost, the reservation expires. */
+  #unreserve({ partition, request, operation: { key } }: Call): void {
+    if (!hasFeature(this.#data, "keyReservations") || this.#isClosed) return;
+    this.#data.route(partition, { ...operation("unreserve", key), request }, {
+      resolve() {},
+      reject() {},
+    });
   }
 
   #fail(call: Call, error: unknown): void {
-    const { partition, request, operation: { type, key } } = call;
-    if (
-      (type === "reserve" || type === "swap") && call.attempts > 0 &&
-      hasFeature(this.#data, "keyReservations") &&
-      !this.#isClosed
-    ) {
-      this.#data.route(partition, { ...operation("unreserve", key), request }, {
-        resolve() {},
-        reject() {},
-      });
-    }
+    const { partition, operation: { type } } = call;
+    if ((type === "reserve" || isSwap(type)) && call.attempts > 0) this.#unreserve(call);
     if (!call.isFinished) call.stats?.addFailure(error, call.count);
     // An attempt may still be on its way, and must not take effect after later writes.
     if (call.openWrites > 0) {

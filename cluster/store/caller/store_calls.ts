@@ -19,7 +19,14 @@ import type { GetOrSetOptions, ReadOptions, WriteOptions } from "../types.ts";
 import { decodeValue, encodeStored, MAX_VALUE_LENGTH } from "../values.ts";
 import type { Caller, Returned } from "../../coordination/engine.ts";
 import { StoreEndpoint, STORES, type Stores } from "./endpoint.ts";
-import type { ReadResult, WriteResult, WriteSettings, WriteType } from "./operations.ts";
+import { contentOf, type UpdateInstruction } from "../update_results.ts";
+import type {
+  ReadResult,
+  Replacement,
+  WriteResult,
+  WriteSettings,
+  WriteType,
+} from "./operations.ts";
 import type { Listing } from "./prefix_calls.ts";
 import type { ComponentKey } from "../../coordination/components.ts";
 
@@ -40,6 +47,14 @@ const PACED: WriteSettings = { isPaced: true };
 
 function encode(context: Caller, value: unknown): string | null {
   return value === undefined ? null : encodeStored(value, context, MAX_VALUE_LENGTH);
+}
+
+function replacementOf(context: Caller, result: unknown): Replacement {
+  const { keepsValue, value, ttlMs } = contentOf(result);
+  if (ttlMs !== undefined && !hasFeature(context.data, "updateTtl")) {
+    throw upgradePending(context.state, "use withTtl()", "updateTtl");
+  }
+  return { text: keepsValue ? undefined : encode(context, value), ttlMs };
 }
 
 function settingsOf(
@@ -169,7 +184,7 @@ export class StoreCalls {
 
   async update<V>(
     key: string,
-    change: (old: V | undefined) => V | undefined,
+    change: (old: V | undefined) => V | undefined | UpdateInstruction<V>,
     options: WriteOptions,
   ): Promise<V | undefined> {
     if (typeof change !== "function") invalid("'change' must be a function", change);
@@ -181,7 +196,7 @@ export class StoreCalls {
       this.#name,
       this.#host.partition(key),
       this.namespace + key,
-      (old) => inCallerContext(() => encode(context, change(decode<V>(old)))),
+      (old) => inCallerContext(() => replacementOf(context, change(decode<V>(old)))),
       this.#ttlOf(context, options.ttlMs),
       settings,
     );

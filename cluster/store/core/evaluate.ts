@@ -102,6 +102,8 @@ function evaluateOnKey(tail: LogTail, operation: Operation, now: Now): Outcome {
   switch (type) {
     case "swap":
       return { writes: [writeOf(key, text, keptExpiryMs)], result: undefined };
+    case "swapWithTtl":
+      return { writes: [writeOf(key, text, expiresAtMs)], result: undefined };
     case "add":
     case "fill":
       return { writes: exists ? [] : [writeOf(key, text, expiresAtMs)], result: String(!exists) };

@@ -10,6 +10,7 @@ import {
   AWAIT_COMMIT,
   done,
   isHit,
+  isSwap,
   type Operation,
   REFUSED,
   type Refused,
@@ -140,7 +141,7 @@ export class Executor<Caller> {
       return this.#reveal(key, current(this.#tail, key, now), caller);
     }
     if (type === "unreserve") this.#respond(caller, ABSENT, 0);
-    else if (type === "swap" && current(this.#tail, key, now).position !== argument) {
+    else if (isSwap(type) && current(this.#tail, key, now).position !== argument) {
       this.#reveal(key, this.#tail.get(key), caller);
     } else this.#write(input, now);
     if (this.queues.size === 0) return;

@@ -46,6 +46,8 @@ export const OPERATIONS = [
   "count",
   /** Reads the keys that begin with `key` in the partitions that `text` names, from protocol 6 on. `argument` is 0 or {@link FOR_CLEAR}. */
   "survey",
+  /** A `swap` that also replaces the TTL of an existing key, from protocol 8 on. */
+  "swapWithTtl",
 ] as const;
 
 /** Makes a `survey` return no entries, and leave every partition in which a `clear` may have work. */
@@ -111,6 +113,11 @@ export class Operation {
 /** Whether an operation only reads. */
 export function isRead(type: Operation["type"]): boolean {
   return type === "get" || type === "scan" || type === "query" || type === "survey";
+}
+
+/** Whether an operation is the write of an update. */
+export function isSwap(type: Operation["type"]): boolean {
+  return type === "swap" || type === "swapWithTtl";
 }
 
 /**

@@ -342,6 +342,13 @@ export const operationBugs: readonly ClusterBug[] = Object.freeze([
     "if (false)",
   ),
   bug(
+    "update-keeps-ttl",
+    "An update with a TTL replaces only the value.",
+    "core/evaluate",
+    "writeOf(key, text, expiresAtMs)], result: undefined",
+    "writeOf(key, text, keptExpiryMs)], result: undefined",
+  ),
+  bug(
     "limit-ignored",
     "A full store accepts more.",
     "core/executor",

@@ -2,6 +2,7 @@ import type { ClusterClient } from "../../../cluster/client/client.ts";
 import { nameOf, type State } from "../../../cluster/coordination/core/state.ts";
 import type { Prng } from "../../../kit/pure/prng.ts";
 import { storeNamespace } from "../../../cluster/store/core/keys.ts";
+import { UNCHANGED, withTtl } from "../../../cluster/store/update_results.ts";
 import type { SimClient } from "../clients/client.ts";
 import { Losses } from "../losses.ts";
 import { keyIn, partitionOf, type Process, runtimeOf, sleep, TIMES } from "../process.ts";
@@ -21,6 +22,8 @@ interface IdempotentUpdate {
 type Caller = Process | { readonly cluster: ClusterClient };
 
 const STORE = "texts";
+/** It outlasts a run and its clock jumps. */
+const LONG_TTL_MS = 365 * 86_400_000;
 const storeOn = ({ cluster }: Caller) => cluster.store<string>(STORE);
 
 /** A store client on each process. Together they use every call and option, and check its guarantee. */
@@ -123,7 +126,9 @@ export class StoreCallers implements Workload {
   /** @param draw It selects the kind of write, and is from 0.4 to 1. */
   #change(process: Caller, key: string, text: string, draw: number, random: Prng): Promise<void> {
     if (draw < 0.60) return this.#write(process, "write", key, draw < 0.44 ? null : text);
-    if (draw < 0.85) return this.#write(process, "append", key, text);
+    if (draw < 0.78) return this.#write(process, "append", key, text);
+    if (draw < 0.82) return this.#write(process, "append", key, text, LONG_TTL_MS);
+    if (draw < 0.85) return this.#decline(process, key);
     const earlier = this.#updates.at(-1 - Math.floor(random() ** 2 * this.#updates.length));
     if (draw < 0.93 && earlier !== undefined && !this.#history.isRetired(earlier.key)) {
       return this.#updateOnce(process, earlier);
@@ -163,11 +168,13 @@ export class StoreCallers implements Workload {
     kind: "write" | "append",
     key: string,
     text: string | null,
+    ttlMs?: number,
   ): Promise<void> {
     const store = storeOn(process);
+    const append = (old = "") => ttlMs === undefined ? old + text : withTtl(old + text, ttlMs);
     const invocation = this.#history.invoke(kind, key, text);
     try {
-      if (kind === "append") invocation.ok(await store.update(key, (old = "") => old + text));
+      if (kind === "append") invocation.ok(await store.update(key, append));
       else invocation.ok(void await (text === null ? store.delete(key) : store.set(key, text)));
     } catch (error) {
       if ((error as { readonly outcome?: string }).outcome === "not-done") invocation.fail();
@@ -175,6 +182,13 @@ export class StoreCallers implements Workload {
     }
     this.#count(key);
     if ("sim" in process) this.#written(process);
+  }
+
+  /** An update that declines is a linearizable read. */
+  async #decline(process: Caller, key: string): Promise<void> {
+    const invocation = this.#history.invoke("leaseRead", key);
+    invocation.ok(await storeOn(process).update(key, () => UNCHANGED) ?? null);
+    this.#count(key);
   }
 
   /**

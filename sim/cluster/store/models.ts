@@ -7,11 +7,12 @@
 import { Buffer } from "node:buffer";
 import { isDeepStrictEqual } from "node:util";
 import type { ClusterClient } from "../../../cluster/client/client.ts";
-import type { Cluster } from "../../../cluster/mod.ts";
+import { type Cluster, UNCHANGED, withTtl } from "../../../cluster/mod.ts";
 import type { Prng } from "../../../kit/pure/prng.ts";
 
 /** The `maxBytes` of the cache and of the limited store. */
 export const LIMIT_BYTES = 1_000;
+const YEAR_MS = 365 * 86_400_000;
 
 /** One turn of a client. */
 export interface Turn {
@@ -100,6 +101,24 @@ const expiry: Model = (keyOf) => {
       expect(await store.get(key) === undefined, "an expired entry reappeared");
     }
   };
+};
+
+/** An update replaces the value and the TTL together or not at all, so exactly the odd counts expire. */
+const renewals: Model = (keyOf) => async ({ cluster, expect, random }) => {
+  const [store, key] = [cluster.store<number>("renewed"), keyOf(0)];
+  const seen = await store.get(key) ?? 0;
+  const next = withTtl(seen + 1, seen % 2 === 0 ? YEAR_MS : Infinity);
+  const mayDecline = random() < 0.5;
+  const count = await store.update(
+    key,
+    (old = 0) => old === seen ? next : mayDecline ? UNCHANGED : old,
+  );
+  const entry = await store.entry(key);
+  expect(count! > seen && Number(entry?.value) >= count!, "an update with a TTL was lost");
+  expect(
+    (entry?.expiresAt !== undefined) === (Number(entry?.value) % 2 === 1),
+    "a value has another's TTL",
+  );
 };
 
 const listing: Model = (keyOf, prefix) => {
@@ -254,6 +273,7 @@ export const MODELS: readonly Model[] = [
   increments,
   tokens,
   expiry,
+  renewals,
   listing,
   computing,
   invalidation,
