@@ -47,6 +47,8 @@ export class Call {
   operation: Operation;
   /** Set by a handler that has to wait. It resolves to the handler that goes on with the same result. */
   nextHandler: Promise<ResultHandler<unknown>> | undefined;
+  /** The time that an update has spent in its function. */
+  functionMs: number = 0;
   request: RequestId | undefined;
   /** Within its partition and window; 0 until it is admitted. */
   sequence: number = 0;

@@ -26,6 +26,8 @@ export class KeyCalls {
   /** Falls to 1 when a write is out of order and grows with each success, as in TCP's slow start. */
   maxStarted: number = Infinity;
   isAdvancing: boolean = false;
+  /** When one of them was last known to wait for, or to lose against, another caller's write. */
+  contendedAtMs: number = -Infinity;
 
   constructor(key: string) {
     this.key = key;

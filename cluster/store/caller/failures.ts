@@ -19,6 +19,11 @@ export type Cause = readonly [reason: string, text: string];
 
 const OVERLOADED: Cause = ["overloaded", "too many calls are waiting. Lower the rate"];
 
+const CONTENDED =
+  "updates of its key took the time. Make their functions faster, spread them over more keys, or use increment()";
+const SLOW_FUNCTION =
+  "the function of this update was slow, or waited for its thread. Make it faster";
+
 /** Explains why a call was refused or has timed out. */
 export function failureOf(
   call: Call,
@@ -43,11 +48,18 @@ export function failureOf(
   }
   const stall = causeOf(call.partition);
   const isQueued = refusal === "busy" || call.attempts === 0;
-  const [reason, cause] = stall[0] === "timeout" && isQueued ? OVERLOADED : stall;
-  return fail(
-    reason,
-    `timed out after ${Math.round((nowMs - call.startedMs) / 1_000)} s: ${cause}.`,
-  );
+  const [reason, general] = stall[0] === "timeout" && isQueued ? OVERLOADED : stall;
+  const ageMs = nowMs - call.startedMs;
+  const cause = stall[0] === "timeout" ? causeOnKey(call, ageMs) ?? general : general;
+  const age = ageMs < 1_000 ? `${Math.round(ageMs)} ms` : `${Math.round(ageMs / 1_000)} s`;
+  return fail(reason, `timed out after ${age}: ${cause}.`);
+}
+
+/** Explains a timeout in a healthy partition. A conflict early in a call does not explain the rest of its time. */
+function causeOnKey(call: Call, ageMs: number): string | undefined {
+  if (call.functionMs >= ageMs / 2) return SLOW_FUNCTION;
+  if ((call.keyCalls?.contendedAtMs ?? -Infinity) >= call.startedMs + ageMs / 4) return CONTENDED;
+  return call.nextHandler === undefined ? undefined : SLOW_FUNCTION;
 }
 
 /** Explains a request that could not be sent, or that its leader could not handle or respond to. */

@@ -111,6 +111,8 @@ export class StoreOperations {
     return this.#run(store, partition, first, settings, (result, call) => {
       const sent = call.operation;
       if (result.type === "done") return result.result === undefined ? sent.text : result.result;
+      const startedMs = context.clock.now();
+      if (isSwap(sent.type)) call.keyCalls!.contendedAtMs = startedMs;
       if (isSwap(sent.type) && reservationMs > 0) {
         reservationMs = Math.min(2 * reservationMs, context.local.leaseMs);
         return void (call.operation = {
@@ -122,6 +124,7 @@ export class StoreOperations {
       }
       const { text: old, position } = result as Value;
       const apply = (next: Replacement): Text | undefined => {
+        call.functionMs += context.clock.now() - startedMs;
         // An update that declines is a read. It still writes the old value back if a repetition
         // of its `id` must find its result, or if an earlier attempt may yet take effect.
         const isRead = next.text === undefined && next.ttlMs === undefined &&

@@ -9,7 +9,7 @@ const FOUND = { ...ABSENT, text: '"old"', position: 5 };
 
 /** Starts an update with a TTL of 7 ms, whose function gives these results in turn. */
 function update(...results) {
-  const call = { openWrites: 0 };
+  const call = { openWrites: 0, keyCalls: {} };
   const run = (_, operation, __, handle) => Object.assign(call, { operation, handle });
   new StoreOperations({
     data: { level: 8, stats: new StoreStats() },

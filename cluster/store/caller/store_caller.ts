@@ -27,6 +27,7 @@ import { defaultMaxDataBytes } from "../memory/default_budget.ts";
 import type { DataPlane } from "../server/data_plane.ts";
 import { Call, CallList, type CallSettings, type ResultHandler, type Served } from "./call.ts";
 import { CallOrder } from "./call_order.ts";
+import { ContentionProbes } from "./contention.ts";
 import { type Cause, failureOf, permanentFailureOf, refusalAfter } from "./failures.ts";
 import { OwnWrites } from "./own_writes.ts";
 import { ReadPacer } from "./read_pacer.ts";
@@ -36,6 +37,8 @@ import { SendWindow } from "./window.ts";
 /** Well within the five minutes for which leaders remember a write. */
 const MAX_RETRY_AGE_MS = 60_000;
 const TICK_MS = 20;
+/** Each poll of a leader for a held claim can end one of its ticks late. */
+const HELD_TICKS_MS = 100;
 const MAX_BACKOFF_MS = 250;
 /** Time for a follower to apply a deletion and report that it has room again. */
 const FOLLOWER_FULL_MS = 200;
@@ -82,6 +85,7 @@ export class StoreCaller {
     call.request ??= tuple(this.#id, call.sequence, this.#writes.oldest(call.partition));
     this.#attempt(call);
   });
+  readonly #probes: ContentionProbes;
   /** The generation of each partition's stamps, where it is above 0. */
   readonly #generations = new Map<number, number>();
   /** The partitions whose leader may not have seen their generation. */
@@ -111,6 +115,12 @@ export class StoreCaller {
     this.#options = options;
     this.pacer = new ReadPacer(context);
     this.ownWrites = new OwnWrites(data);
+    this.#probes = new ContentionProbes({
+      clock: context.clock,
+      barrier: (partition, signal) => this.barrier(partition, signal),
+      writesOf: (partition) => this.#writes.inFlight(partition),
+      isRefused: (call) => this.#retries.has(call),
+    });
   }
 
   /** The number of unfinished calls. */
@@ -413,7 +423,7 @@ export class StoreCaller {
   }
 
   readonly #tick = (): void => {
-    const { clock } = this.#context;
+    const { clock, local } = this.#context;
     const nowMs = clock.now();
     const { timeoutMs = CALL_TIMEOUT_MS, onTimeout } = this.#options;
     const overdue: [Call, ClusterError][] = [];
@@ -422,7 +432,9 @@ export class StoreCaller {
       call && nowMs - call.startedMs >= timeoutMs;
       call = call.newer
     ) {
-      overdue.push([call, this.#failureOf(call)]);
+      // A leader holds a claim for up to two of its polls while another caller computes the value.
+      const heldMs = call.operation.type === "claim" ? local.timing.attemptMs + HELD_TICKS_MS : 0;
+      if (nowMs - call.startedMs >= timeoutMs + heldMs) overdue.push([call, this.#failureOf(call)]);
     }
     // The newest first, so that none is sent into the room that an older one leaves.
     for (const [call, error] of overdue.reverse()) {
@@ -438,6 +450,9 @@ export class StoreCaller {
         call,
         call.openWrites > 0 && error.outcome === "not-done" ? this.#failureOf(call) : error,
       );
+    }
+    if (hasFeature(this.#data, "keyReservations")) {
+      this.#probes.check(this.#calls.oldest, nowMs - timeoutMs / 2);
     }
     for (const [call, dueMs] of [...this.#retries]) if (nowMs >= dueMs) this.#attempt(call);
     for (const [partition, sequence] of this.#unacknowledged) {

@@ -53,7 +53,8 @@ export class KeyQueues<Request> {
   /** Ends overdue reservations. Time does not count while an owner still waits for the key's value. */
   expire(nowMs: number, isPending: (key: string) => boolean): readonly Request[] {
     return [...this.#keys].flatMap(([key, reservation]) => {
-      if (isPending(key)) reservation.untilMs = nowMs + reservation.forMs;
+      const { owner, forMs } = reservation;
+      if (owner !== undefined && isPending(key)) reservation.untilMs = nowMs + forMs;
       return nowMs < reservation.untilMs ? [] : this.release(key);
     });
   }
