@@ -306,6 +306,7 @@ import "../kit/pure/names_test.ts";
 import "../kit/pure/nearest_test.ts";
 import "../kit/pure/prng_test.ts";
 import "../kit/pure/request_order_test.ts";
+import "../kit/pure/timetable_test.ts";
 import "../kit/pure/utf8_length_test.ts";
 import "../kit/runtime_version_test.ts";
 import "../kit/scheduling/claim_gate_test.ts";
@@ -702,6 +703,7 @@ for (
     "tests/embedding/processes_test.ts",
     "tests/embedding/sanitizers_test.ts",
     "tests/embedding/shutdown_test.ts",
+    "tests/growth/due_work_test.ts",
     "tests/interop/driver_test.ts",
     "tests/monitoring_test.ts",
     "tests/readme_test.ts",

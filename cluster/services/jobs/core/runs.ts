@@ -1,9 +1,9 @@
 import { assert } from "../../../../kit/pure/assert.ts";
 import type { JobStatus } from "../../../../kit/pure/job_status.ts";
+import { Timetable } from "../../../../kit/pure/timetable.ts";
 import { type History, MAX_RUNS, runOf } from "./history.ts";
 import { type Assignment, isSameSchedule, type Plan } from "./declarations.ts";
 import { dueTimesBetween, type Schedule } from "./schedule.ts";
-import { Timetable } from "./timetable.ts";
 import { type Effect, type Replied, type RunGrant, type Saved, savedWithPrefix } from "./grant.ts";
 
 /** The outcomes of the runs of a job, in the whole cluster, since it was first declared. Each planned run is counted once. Frozen. */

@@ -2,7 +2,6 @@
 import { assert, assertEquals } from "@std/assert";
 import { describe, it } from "node:test";
 import { Runs } from "./runs.ts";
-import { Timetable } from "./timetable.ts";
 
 /** Here a plan's `cron` is its period in ms. */
 const every = (cron) => ({ session: 1, plan: { cron } });
@@ -60,14 +59,4 @@ describe("the jobs of a partition", () => {
     assertEquals([grant.token, settled.map(({ key }) => key)], [41, ["job old"]]);
     assert(settled[0].value.disposal.isFinal);
   });
-});
-
-it("a timetable yields each due name once, at its latest time and in order", () => {
-  const times = new Timetable();
-  for (const [name, dueMs] of [["a", 1], ["b", 3], ["c", 2], ["a", 4], ["d", 0]]) {
-    times.set(name, dueMs);
-  }
-  times.delete("d");
-  assertEquals(times.takeDue(3).map(({ name }) => name), ["c", "b"]);
-  assertEquals([times.deadline, times.get("a"), times.get("b")], [4, 4, undefined]);
 });

@@ -71,3 +71,17 @@ it("a result that would take its member beyond 145 % is replaced, and its task r
   await assertRefused(mail.result(await mail.add(0)), "resultNotStored", "full");
   assertEquals([runs, await mail.stats()], [1, EMPTY]);
 });
+
+it("a paced queue runs again within a second of its member's getting room, however long its pause", async () => {
+  const { world, members: [a] } = await clusterOf("a", { maxDataBytes: MIB, partitions: 1 });
+  const mail = queue(a, "mail");
+  let attempts = 0;
+  await Promise.all(range(50).map((i) => mail.add(i, { attempts: 1 })));
+  usageOf(a).add("other", 2 * MIB);
+  mail.work(() => Promise.reject(new Error(`attempt ${++attempts}`)));
+  await world.advance(70_000);
+  assertEquals(attempts, 7);
+  usageOf(a).add("other", -2 * MIB);
+  await world.advance(1_100);
+  assertEquals(attempts, 50);
+});

@@ -16,6 +16,7 @@ import {
   serveProcedure,
 } from "../../../member/procedures/procedure_host.ts";
 import { detached } from "../../../../kit/context.ts";
+import { Timetable } from "../../../../kit/pure/timetable.ts";
 import { pauseAtMost } from "../../../../kit/scheduling/clock_waits.ts";
 import type { StoreContext } from "../../../store/caller/member.ts";
 import { TASKS } from "../../../store/core/keys.ts";
@@ -64,6 +65,10 @@ interface Led extends LedPartition {
   readonly queues: PartitionQueues;
   /** The queues with an `expire` in flight. */
   readonly expiring: Set<string>;
+  /** The wall time at which each queue next needs the timer, which visits only those that are due. */
+  readonly timetable: Timetable;
+  /** The queues that have a pace. Free memory ends it, and no due time announces that. */
+  readonly paced: Set<string>;
 }
 
 /** Returns the member's queue leader, created on first use. */
@@ -148,7 +153,15 @@ class Leader implements QueueLeader {
       policiesOf(this.#context).recordOf,
     );
     yield* loadTasks(leader.replica.entries, queues);
-    const led = { partition, leader, isCurrent, queues, expiring: new Set<string>() };
+    const led: Led = {
+      partition,
+      leader,
+      isCurrent,
+      queues,
+      expiring: new Set(),
+      timetable: new Timetable(),
+      paced: new Set(),
+    };
     return {
       ...led,
       procedure: this.#procedureOf(led),
@@ -199,7 +212,7 @@ class Leader implements QueueLeader {
           isAbandoned,
         });
         this.#publish(led, command.queue);
-        this.#recovery.executed(command);
+        this.#recovery.executed(led.partition, command);
         this.#waiters.written(outcome.writes);
         return outcome;
       },
@@ -279,12 +292,21 @@ class Leader implements QueueLeader {
     return this.#context.data.expiryClock.wallMs;
   }
 
-  #publish({ partition, queues, expiring }: Led, queue: string): void {
+  #publish({ partition, queues, expiring, timetable, paced }: Led, queue: string): void {
     const index = queues.indexes.get(queue);
     index?.configure(queues.recordOf(queue));
     this.#watches.update(queue, partition, index);
-    if (index === undefined) return;
-    const dueMs = Math.min(index.nextDueMs, expiring.has(queue) ? Infinity : index.nextExpiryMs);
+    if (index?.pace === undefined) paced.delete(queue);
+    else paced.add(queue);
+    const dueMs = index === undefined
+      ? Infinity
+      : Math.min(index.nextDueMs, expiring.has(queue) ? Infinity : index.nextExpiryMs);
+    if (dueMs === Infinity) return timetable.delete(queue);
+    if (dueMs !== timetable.get(queue)) timetable.set(queue, dueMs);
+    this.#wakeBy(dueMs);
+  }
+
+  #wakeBy(dueMs: number): void {
     if (dueMs >= this.#timerDueMs || this.#closed.signal.aborted) return;
     const wallMs = this.#wallMs;
     const waitMs = Math.max(0, Math.min(dueMs - wallMs, MAX_TIMER_MS));
@@ -301,14 +323,23 @@ class Leader implements QueueLeader {
     expiryClock.check();
     this.#timerDueMs = Infinity;
     for (const led of this.host.values()) {
-      for (const index of led.queues.indexes.values()) {
-        if (index.pace && this.#shareOf(led) < THRESHOLDS.paceLargeQueues) index.pace = undefined;
+      const { queues: { indexes }, timetable, paced } = led;
+      if (paced.size > 0 && this.#shareOf(led) < THRESHOLDS.paceLargeQueues) {
+        for (const queue of paced) {
+          indexes.get(queue)!.pace = undefined;
+          timetable.set(queue, wallMs);
+        }
+      }
+      for (const { name } of timetable.takeDue(wallMs)) {
+        const index = indexes.get(name);
+        if (index === undefined) continue;
         index.promote(wallMs, MAX_PROMOTED);
         if (index.nextExpiryMs <= wallMs) this.#expire(led, index.queue).catch(this.#context.fail);
         // The `expire` may have been aborted, which leaves these indexes wrong.
         if (!led.isCurrent()) break;
         this.#publish(led, index.queue);
       }
+      this.#wakeBy(timetable.deadline);
     }
   };
 

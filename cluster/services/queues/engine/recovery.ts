@@ -25,6 +25,8 @@ interface Led {
   readonly isCurrent: () => boolean;
   /** `session queue` of each recovery in flight. */
   readonly recovering: Set<string>;
+  /** The queues that have active tasks. A check visits no others. */
+  readonly claimed: Map<string, TaskIndex>;
 }
 
 /**
@@ -50,10 +52,11 @@ export class Recovery {
 
   /** Takes over the claims of a partition whose tasks have been loaded. */
   add(partition: number, queues: PartitionQueues, isCurrent: () => boolean): void {
-    const led = { partition, queues, isCurrent, recovering: new Set<string>() };
+    const claimed = new Map(queues.indexes.entries().filter(([, { active }]) => active.size > 0));
+    const led = { partition, queues, isCurrent, recovering: new Set<string>(), claimed };
     const signal = this.#signal;
     this.#led.set(partition, led);
-    for (const index of queues.indexes.values()) {
+    for (const index of claimed.values()) {
       for (const session of index.active.keys()) {
         if (session >= MIN_CLIENT_SESSION) continue;
         verifyClaims(this.#context, { partition, index, session, isCurrent, signal }).catch(
@@ -69,7 +72,10 @@ export class Recovery {
   }
 
   /** Call after each command. */
-  executed(command: Command): void {
+  executed(partition: number, command: Command): void {
+    const led = this.#led.get(partition), index = led?.queues.indexes.get(command.queue);
+    if (index?.active.size) led!.claimed.set(command.queue, index);
+    else led?.claimed.delete(command.queue);
     if (command.type === "claim" && this.#statusOf(command.session) !== "live") this.#checkSoon();
   }
 
@@ -109,7 +115,7 @@ export class Recovery {
   #check(led: Led): void {
     if (!led.isCurrent()) return;
     this.#expiry.advance(this.#context.clock.now(), this.#context.local.holdsLease);
-    for (const [queue, { active }] of led.queues.indexes) {
+    for (const [queue, { active }] of led.claimed) {
       for (const [session, tasks] of active) {
         const status = this.#statusOf(session);
         if (status === "live") continue;

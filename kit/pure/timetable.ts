@@ -1,4 +1,4 @@
-import { Heap, type HeapItem } from "../../../../kit/pure/heap.ts";
+import { Heap, type HeapItem } from "./heap.ts";
 
 interface Entry extends HeapItem {
   readonly name: string;
