@@ -207,6 +207,19 @@ describe("the operator's commands", needs("net", "read", "write", "run", "env", 
     assertEquals([inventory.memory[0].taskBytes, inventory.memory[0].bullmqBytes], [0, 0]);
   });
 
+  it("warn of a prefix that ends in *, and keep their output", SLOW, async () => {
+    await using cluster = await join({ secret: "s" });
+    await cluster.store("s").set("ada:*", 1);
+    const [keys, stores, plain] = await Promise.all([
+      run(0, cluster, ["keys", "s", "--prefix", "ada:*"]),
+      run(0, cluster, ["stores", "--prefix", "*", "--json"]),
+      run(0, cluster, ["keys", "s", "--prefix", "ada:"]),
+    ]);
+    for (const { err } of [keys, stores]) assertEquals(err.match(/ends in "\*"/g).length, 1);
+    assertEquals([keys.out, plain.err], [plain.out, ""]);
+    JSON.parse(stores.out);
+  });
+
   it("prove the secret, also for drain and remove", SLOW, async () => {
     await using a = await join({ secret: "s" });
     await using b = await join({ secret: "s", name: "b", seeds: [a.self.addr] });

@@ -1,7 +1,7 @@
 import process from "node:process";
 import { assertSupportedRuntime } from "../kit/runtime_version.ts";
 import { RELEASE } from "../kit/release.ts";
-import { wordOf } from "../kit/pure/words.ts";
+import { patternWarningOf, wordOf } from "../kit/pure/words.ts";
 import { EXIT, Failure, type Outcome } from "./failure.ts";
 import { type CommandName, helpOf, PROGRAM } from "./grammar.ts";
 import { Invocation } from "./invocation.ts";
@@ -73,7 +73,12 @@ async function outcomeOf(invocation: Invocation): Promise<Outcome> {
   if (invocation.has("version")) print([RELEASE]);
   else if (name === "help") print(helpOf(rest[0]));
   else if (name === undefined || invocation.has("help")) print(helpOf(name));
-  else return await (await LOADERS[invocation.command()]())(invocation);
+  else {
+    const command = invocation.command();
+    const warning = patternWarningOf(invocation.text("prefix"), command);
+    if (warning !== undefined) note([`${PROGRAM}: ${warning}`]);
+    return await (await LOADERS[command]())(invocation);
+  }
   return "done";
 }
 

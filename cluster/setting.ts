@@ -159,7 +159,8 @@ async function write(
 
 function textFor(name: string, value: unknown, member: Engine): string | null {
   if (value === undefined) return null;
-  const text = encodeValue(value, member, 2 * MAX_BYTES);
+  const rule = () => `set ${name} as it must have at most 1 MiB`;
+  const text = encodeValue(value, member, 2 * MAX_BYTES, undefined, rule);
   if (new TextEncoder().encode(text).length > MAX_BYTES) throw tooLarge(name);
   return text;
 }

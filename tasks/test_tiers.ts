@@ -41,7 +41,7 @@ const SLOW: readonly RegExp[] = [
   /^sim\/campaign\/(campaign|churn|determinism|shrink)_test/,
   /^cluster\/(store\/(guarantees|wal\/(rollback|short_log))|member\/backup\/(backup|large)|coordination\/raft\/original)_test/,
   /^tasks\/(sim\/main|usage|runtimes)_test/,
-  /^tests\/(cluster|cluster_members|docs|draining|monitoring|readme|recipes|sharded_cache|interop\/driver)_test/,
+  /^tests\/(cluster|cluster_members|docs|draining|monitoring|readme|recipes|sharded_cache|size_limits|interop\/driver)_test/,
   /^transport\/(tests\/http2\w*|http1\/conformance|server\/(listen_faults|limits|shutdown))_test/,
 ];
 

@@ -711,6 +711,7 @@ for (
     "tests/security/guards_test.ts",
     "tests/security/nodes_test.ts",
     "tests/sharded_cache_test.ts",
+    "tests/size_limits_test.ts",
     "tests/support/processes_test.ts",
     "transport/faulty_test.ts",
     "transport/http1/conformance_test.ts",

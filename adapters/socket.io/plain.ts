@@ -5,7 +5,7 @@
  */
 import { Buffer } from "node:buffer";
 import { types } from "node:util";
-import { ClusterError } from "../../cluster/coordination/errors.ts";
+import { jsonRule, tooLarge } from "../../cluster/store/value_limits.ts";
 import type { Logger } from "../../kit/logger.ts";
 import { warnIfContentIsHidden } from "../../cluster/store/hidden_content.ts";
 import { MAX_MESSAGE_LENGTH } from "../../cluster/services/channels/core/limits.ts";
@@ -28,13 +28,12 @@ export function plain<T>(
   const ancestors: unknown[] = [];
   const path: (string | number)[] = [];
   let length = 0;
+  let hasBinary = false;
 
   function count(more: number): void {
     if ((length += more) <= MAX_MESSAGE_LENGTH) return;
-    throw new ClusterError(
-      "tooLarge",
-      `Cannot encode ${name} as it must have at most ${MAX_MESSAGE_LENGTH} characters as JSON: split it`,
-    );
+    const rule = jsonRule(`encode Socket.IO's ${name}`, "it", MAX_MESSAGE_LENGTH);
+    throw tooLarge(rule, `${length} or more`, hasBinary);
   }
 
   function visit(input: unknown, key: string | number): unknown {
@@ -50,7 +49,8 @@ export function plain<T>(
     if (typeof value === "number") return Number.isFinite(value) ? value : null;
     if (typeof value !== "object" || value === null) return value;
     if (ArrayBuffer.isView(value) || types.isAnyArrayBuffer(value)) {
-      count(value.byteLength);
+      hasBinary = true;
+      count(Math.ceil(value.byteLength * 4 / 3));
       return Buffer.from(bytesOf(value));
     }
     if (Array.isArray(value)) count(value.length);

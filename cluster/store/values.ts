@@ -8,7 +8,6 @@ import { decodeBase64, encodeBase64 } from "@std/encoding";
 import { Buffer } from "node:buffer";
 import { hasFeature } from "../coordination/core/features.ts";
 import type { State } from "../coordination/core/state.ts";
-import { ClusterError } from "../coordination/errors.ts";
 import { upgradePending } from "../coordination/protocol.ts";
 import { hidesContent } from "./hidden_content.ts";
 import {
@@ -19,6 +18,7 @@ import {
   storedFormOf,
   typeOf,
 } from "./value_forms.ts";
+import { jsonRule, type SizeRule, tooLarge } from "./value_limits.ts";
 
 /** Of a store's value or a task's data, as JSON. */
 export const MAX_VALUE_LENGTH: number = 1024 * 1024;
@@ -39,6 +39,7 @@ export interface Readers {
  * Encodes a value. Without `readers` only the types of protocol 1 are accepted.
  *
  * @param convert Replaces each part of a value that is not plain JSON, as {@link storedFormOf} does.
+ * @param rule Names the value's place and limit in the error `tooLarge`.
  * @throws {TypeError} When a part is not plain data, such as a function or a class instance. The message names it.
  * @throws {ClusterError} `tooLarge`, without encoding the rest; `upgradePending`.
  */
@@ -47,25 +48,42 @@ export function encodeValue(
   readers?: Readers,
   maxLength: number = Infinity,
   convert?: Convert,
+  rule?: SizeRule,
 ): string {
   const text = estimateLength(value, 0, maxLength) <= maxLength
     ? JSON.stringify(value)
-    : new ValueWriter(readers, maxLength, convert).encode(value);
-  checkLength(text.length, maxLength);
+    : new ValueWriter(readers, maxLength, convert, rule).encode(value);
+  if (text.length > maxLength) refuse(rule, maxLength, text.length, false);
   return text;
 }
 
 /** Encodes a store's value or a channel's message, which may contain class instances. */
-export function encodeStored(value: unknown, readers: Readers, maxLength: number): string {
-  return encodeValue(value, readers, maxLength, storedFormOf);
+export function encodeStored(
+  value: unknown,
+  readers: Readers,
+  maxLength: number,
+  rule?: SizeRule,
+): string {
+  return encodeValue(value, readers, maxLength, storedFormOf, rule);
 }
 
-function checkLength(length: number, maxLength: number): void {
-  if (!(length > maxLength)) return;
-  throw new ClusterError(
-    "tooLarge",
-    `Cannot encode a value as it must have at most ${maxLength} characters as JSON: current value is ${length} or more`,
-  );
+/** The rule for the values of a store. */
+export function storeRule(store: string): SizeRule {
+  return () => jsonRule(`write to the store ${JSON.stringify(store)}`, "a value", MAX_VALUE_LENGTH);
+}
+
+/** Whether an encoded value contains binary data. */
+export function hasBinary(text: string): boolean {
+  return /\{"\$bytes":(\{"Buffer":)?"/.test(text);
+}
+
+function refuse(
+  rule: SizeRule | undefined,
+  maxLength: number,
+  size: number | string,
+  hasBinary: boolean,
+): never {
+  throw tooLarge(rule?.() ?? jsonRule("encode a value", "it", maxLength), size, hasBinary);
 }
 
 /**
@@ -127,6 +145,7 @@ class ValueWriter {
   readonly #readers: Readers | undefined;
   readonly #maxLength: number;
   readonly #convert: Convert | undefined;
+  readonly #rule: SizeRule | undefined;
   readonly #ancestors: unknown[] = [];
   #root: unknown;
   /** Joined into `#text` in chunks, since a short string takes many times its length. */
@@ -134,8 +153,15 @@ class ValueWriter {
   #text = "";
   #length = 0;
   #isMeasured = false;
+  #hasBinary = false;
 
-  constructor(readers: Readers | undefined, maxLength: number, convert: Convert | undefined) {
+  constructor(
+    readers: Readers | undefined,
+    maxLength: number,
+    convert: Convert | undefined,
+    rule: SizeRule | undefined,
+  ) {
+    this.#rule = rule;
     this.#convert = convert;
     this.#readers = readers;
     this.#maxLength = maxLength;
@@ -204,6 +230,7 @@ class ValueWriter {
     const hasNewTypes = readers !== undefined && hasFeature(readers.state, "extendedValues");
     if (type === "Uint8Array") {
       const { buffer, byteOffset, length } = value as Uint8Array;
+      this.#hasBinary = true;
       this.#assertRoom(Math.ceil(length * 4 / 3));
       const base64 = `"${encodeBase64(new Uint8Array(buffer, byteOffset, length))}"`;
       const content = hasNewTypes && Buffer.isBuffer(value) ? `{"Buffer":${base64}}` : base64;
@@ -239,17 +266,23 @@ class ValueWriter {
   }
 
   #assertRoom(length: number): void {
-    checkLength(this.#length + length, this.#maxLength);
+    this.#check(this.#length + length);
+  }
+
+  #check(length: number): void {
+    if (length > this.#maxLength) {
+      refuse(this.#rule, this.#maxLength, `${length} or more`, this.#hasBinary);
+    }
   }
 
   #write(part: string): void {
-    checkLength(this.#length += part.length, this.#maxLength);
+    this.#check(this.#length += part.length);
     if (this.#parts.push(part) < PARTS_PER_CHUNK) return;
     this.#text += this.#parts.join("");
     this.#parts = [];
     if (this.#isMeasured || this.#length < MEASURE_AFTER_LENGTH) return;
     this.#isMeasured = true;
-    checkLength(minLength(this.#root, 0, this.#maxLength), this.#maxLength);
+    this.#check(minLength(this.#root, 0, this.#maxLength));
   }
 }
 

@@ -36,3 +36,9 @@ function text(value: unknown): string {
     return "an object that cannot be printed";
   }
 }
+
+/** The warning for a prefix that looks like a pattern, if it does. It omits the prefix, which may be personal data. */
+export function patternWarningOf(prefix: string | undefined, place: string): string | undefined {
+  if (!prefix?.endsWith("*")) return undefined;
+  return `a prefix for ${place} ends in "*", which matches only itself: omit it, as a prefix is no pattern`;
+}

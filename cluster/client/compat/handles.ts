@@ -2,8 +2,8 @@ import { withFallback } from "../../member/compat/fallback.ts";
 import type { ClientCaller } from "../data/caller.ts";
 import { sendablePolicy } from "../../client/data/stores.ts";
 import type { ClientStore } from "../../client/data/types.ts";
-import { FOR_ADAPTER } from "../../store/caller/arguments.ts";
-import type { StoreOptions } from "../../store/types.ts";
+import { FOR_ADAPTER, warnOfPattern } from "../../store/caller/arguments.ts";
+import type { PrefixOptions, StoreOptions } from "../../store/types.ts";
 import { adapterStore } from "./adapter_store.ts";
 import { clientStore } from "./store.ts";
 
@@ -16,8 +16,17 @@ export function compatibleStore<V>(
   return withFallback(caller, handle, () => {
     const { ttlMs = Infinity } = options ?? {};
     const policy = sendablePolicy(options ?? {}) as StoreOptions;
-    return FOR_ADAPTER in Object(options)
+    const older = FOR_ADAPTER in Object(options)
       ? adapterStore(caller.session, name, policy)
       : clientStore(caller.session, name, { ttlMs }, { policy });
+    const checked = (options?: PrefixOptions) => {
+      if (typeof options?.prefix === "string") warnOfPattern(caller, name, options.prefix);
+      return options;
+    };
+    return {
+      ...older,
+      list: (options?: PrefixOptions) => older.list(checked(options)),
+      clear: (options?: PrefixOptions) => older.clear(checked(options)),
+    };
   });
 }

@@ -2,7 +2,7 @@ import { abortable } from "@std/async";
 import type { UnorderedOptions } from "../../member/client_service.ts";
 import { MAX_LENGTH, pack, READERS, unpack } from "../../member/relay/protocol.ts";
 import type { ClientPage, StoreMethod } from "../../member/compat/client_requests.ts";
-import { encodeStored } from "../../store/values.ts";
+import { encodeStored, storeRule } from "../../store/values.ts";
 import { contentOf, type UpdateInstruction } from "../../store/update_results.ts";
 import { NO_STATE } from "../../coordination/core/state.ts";
 import { ClusterError } from "../../coordination/errors.ts";
@@ -26,11 +26,6 @@ const CONCURRENT_PARTITIONS = 16;
 
 /** The last `update` of each key, by session. Calls of one client take turns, and do not conflict. */
 const lastUpdates = new WeakMap<Session, Map<string, Promise<unknown>>>();
-
-/** Like {@link pack} for a store's value, which may contain class instances. */
-function packStored(value: unknown): string {
-  return value === undefined ? "" : encodeStored(value, READERS, MAX_LENGTH);
-}
 
 function checkOptions(options: object, known: readonly string[]): void {
   if (typeof options !== "object" || options === null) {
@@ -56,6 +51,11 @@ export function clientStore<V>(
   const defaultTtlMs = checkedTtlMs(defaults.ttlMs ?? Infinity);
   const updates = lastUpdates.get(session) ?? new Map<string, Promise<unknown>>();
   lastUpdates.set(session, updates);
+
+  /** Like {@link pack} for a store's value, which may contain class instances. */
+  function packStored(value: unknown): string {
+    return value === undefined ? "" : encodeStored(value, READERS, MAX_LENGTH, storeRule(store));
+  }
 
   /** Splits the options into those for the member and those for the session. */
   function split(options: WriteOptions): [object, UnorderedOptions] {

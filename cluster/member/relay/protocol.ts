@@ -13,6 +13,7 @@ import type { DeclaredPolicy } from "../../store/caller/policy.ts";
 import type { Operation, Result } from "../../store/core/operation.ts";
 import { operationCodec, resultCodec } from "../../store/wire/operation_codec.ts";
 import { decodeValue, encodeValue, type Readers } from "../../store/values.ts";
+import type { SizeRule } from "../../store/value_limits.ts";
 import { jsonMethod, type Method } from "../../../transport/rpc/method.ts";
 
 /** The name of the stream's protocol. */
@@ -144,10 +145,10 @@ export function pack(value: unknown): string {
 }
 
 /** Encodes the arguments of one call, which share the limit. */
-export function packAll(values: readonly unknown[]): readonly string[] {
+export function packAll(values: readonly unknown[], rule?: SizeRule): readonly string[] {
   let remaining = MAX_LENGTH;
   return values.map((value) => {
-    const text = value === undefined ? "" : encodeValue(value, READERS, remaining);
+    const text = value === undefined ? "" : encodeValue(value, READERS, remaining, undefined, rule);
     remaining -= text.length;
     return text;
   });

@@ -4,18 +4,43 @@
  * @module
  */
 import { Buffer } from "node:buffer";
-import { ClusterError } from "../../coordination/errors.ts";
-import { decodeValue, encodeValue, type Readers } from "../../store/values.ts";
+import { decodeValue, encodeValue, hasBinary, type Readers } from "../../store/values.ts";
+import { jsonRule, type SizeRule, tooLarge } from "../../store/value_limits.ts";
 import { misuse } from "../../../kit/pure/options.ts";
+import { labelOf } from "./failures.ts";
 import { MAX_MESSAGE_BYTES, MAX_NAME_LENGTH } from "./limits.ts";
 
-/** Encodes plain data or `undefined`. @throws {TypeError} When it is neither. */
-export function encodeOptional(
+type Named = Parameters<typeof labelOf>[0];
+
+/** Encodes an argument or a result. @throws {TypeError | ClusterError} When it is neither plain data nor `undefined`; `tooLarge`. */
+export function encodeOptional(value: unknown, readers: Readers, rule: SizeRule): string {
+  return value === undefined ? "" : encodeValue(value, readers, MAX_MESSAGE_BYTES, undefined, rule);
+}
+
+/** The rule for the arguments or the result of a method. */
+export function callRule(object: Named, method: string, what: "arguments" | "result"): SizeRule {
+  return () => {
+    const verb = what === "result" ? "return from" : "call";
+    const action = `${verb} '${method.slice(0, MAX_NAME_LENGTH)}' of the object ${labelOf(object)}`;
+    return jsonRule(action, `its ${what}`, MAX_MESSAGE_BYTES);
+  };
+}
+
+/** Encodes a value whose {@link sizeOf} is limited. @throws {TypeError | ClusterError} When it is not plain data; `tooLarge`. */
+export function encodeSized(
+  action: string,
+  object: Named,
   value: unknown,
   readers: Readers,
-  maxLength: number = MAX_MESSAGE_BYTES,
+  maxBytes: number,
 ): string {
-  return value === undefined ? "" : encodeValue(value, readers, maxLength);
+  if (value instanceof Uint8Array) assertFits(action, object, "it", value.length, maxBytes);
+  const rule = () => bytesRule(action, object, "it", maxBytes);
+  const text = encodeValue(value, readers, 2 * maxBytes, undefined, rule);
+  // No character takes more than three bytes.
+  const bytes = 3 * text.length > maxBytes ? sizeOf(text) : 0;
+  if (bytes > maxBytes) throw tooLarge(rule(), bytes, !BYTES_PREFIX.test(text) && hasBinary(text));
+  return text;
 }
 
 /** Reads what {@link encodeOptional} wrote. */
@@ -35,11 +60,21 @@ export function sizeOf(text: string): number {
     : Buffer.byteLength(text);
 }
 
-/** @throws {ClusterError} `tooLarge`, with size and limit. */
-export function assertFits(action: string, what: string, bytes: number, maxBytes: number): void {
-  if (bytes <= maxBytes) return;
-  const rule = `${what} must have at most ${maxBytes} bytes`;
-  throw new ClusterError("tooLarge", misuse(action, rule, bytes));
+/** @throws {ClusterError} `tooLarge`, with the object, the size and the limit. */
+export function assertFits(
+  action: string,
+  object: Named,
+  what: string,
+  bytes: number,
+  maxBytes: number,
+): void {
+  if (bytes > maxBytes) throw tooLarge(bytesRule(action, object, what, maxBytes), bytes, false);
+}
+
+function bytesRule(action: string, object: Named, what: string, maxBytes: number): string {
+  return `${action} in the object ${
+    labelOf(object)
+  } as ${what} must have at most ${maxBytes} bytes`;
 }
 
 /** @throws {TypeError} When it is not a well-formed string. @throws {RangeError} When it is too long. */

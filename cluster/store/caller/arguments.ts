@@ -4,6 +4,7 @@
  * @module
  */
 import { misuse } from "../../../kit/pure/options.ts";
+import { patternWarningOf } from "../../../kit/pure/words.ts";
 import type { Engine } from "../../coordination/engine.ts";
 import type { ComponentKey } from "../../coordination/components.ts";
 import type { StoreOptions } from "../types.ts";
@@ -63,12 +64,26 @@ export const HIT_LIMIT: unique symbol = Symbol.for("@ck/cluster hitLimit");
 /** An internal option of a client's store: below protocol level 7, its writes are repeated at another member. */
 export const FOR_ADAPTER: unique symbol = Symbol.for("@ck/cluster forAdapter");
 
-/** Logs a message once for each member. */
-export function warnOnce(context: Pick<Engine, "components" | "logger">, message: string): void {
+/** Logs a message once for each member. Of messages with the same `key`, only the first is logged. */
+export function warnOnce(
+  context: Pick<Engine, "components" | "logger">,
+  message: string,
+  key: string = message,
+): void {
   const logged = context.components.get(STORE_WARNINGS, () => new Set<string>());
-  if (logged.has(message) || logged.size >= MAX_WARNINGS) return;
-  logged.add(message);
+  if (logged.has(key) || logged.size >= MAX_WARNINGS) return;
+  logged.add(key);
   context.logger.warn(message);
+}
+
+/** Warns once of a prefix that looks like a pattern of Redis. It is not refused, as a key may contain `*`. */
+export function warnOfPattern(
+  context: Pick<Engine, "components" | "logger">,
+  store: string,
+  prefix: string,
+): void {
+  const warning = patternWarningOf(prefix, `the store ${JSON.stringify(store)}`);
+  if (warning !== undefined) warnOnce(context, warning, "pattern");
 }
 
 /** Unknown options are accepted, as earlier releases did. */

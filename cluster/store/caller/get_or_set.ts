@@ -4,7 +4,7 @@ import { ClusterError } from "../../coordination/errors.ts";
 import { NEW_TOKEN, NO_TOKEN } from "../core/claims.ts";
 import { type Operation, operation } from "../core/operation.ts";
 import { deepStoredFormOf } from "../value_forms.ts";
-import { decodeValue, encodeStored, MAX_VALUE_LENGTH } from "../values.ts";
+import { decodeValue, encodeStored, MAX_VALUE_LENGTH, storeRule } from "../values.ts";
 import { warnOnce } from "./arguments.ts";
 import type { Served } from "./call.ts";
 import type { StoreHost } from "./member.ts";
@@ -16,6 +16,7 @@ const MAX_CLAIM_MS = 60_000;
 
 /** A miss of `getOrSet`. */
 export interface Miss {
+  readonly store: string;
   readonly partition: number;
   readonly key: string;
   readonly ttlMs: number;
@@ -92,7 +93,9 @@ export class SingleFlight {
       // A claim outlasts a failover, during which it cannot be renewed.
       const claimMs = Math.max(local.timing.recoveryMs, local.failoverMs);
       const claim = operation("claim", miss.key, owner, wanted, claimMs);
-      const [result, validAt] = await this.#request(miss, claim).catch(this.#notStored) ??
+      const [result, validAt] = await this.#request(miss, claim).catch((error) =>
+        this.#notStored(miss, error)
+      ) ??
         [undefined, ++this.#tick];
       if (result === undefined) {
         flight.giveUp();
@@ -123,7 +126,7 @@ export class SingleFlight {
       const filled = text === undefined
         ? undefined
         : await this.#request(miss, operation("fill", key, text, token, miss.ttlMs))
-          .catch(this.#notStored);
+          .catch((error) => this.#notStored(miss, error));
       if (filled === undefined) {
         const releasedAt = ++this.#tick;
         const isValid = isTrue(await this.#waiting(release())) || token === NO_TOKEN;
@@ -159,29 +162,31 @@ export class SingleFlight {
   }
 
   /** `text` is absent if the value cannot be stored. */
-  async #compute({ compute }: Miss): Promise<Pick<Loaded, "value"> & { readonly text?: string }> {
+  async #compute(miss: Miss): Promise<Pick<Loaded, "value"> & { readonly text?: string }> {
+    const { store, compute } = miss;
     await this.#waiting(this.#context.pacer.start());
     const computed = await compute();
     if (computed === undefined) return { value: () => undefined };
     try {
-      const text = encodeStored(computed, this.#context, MAX_VALUE_LENGTH);
+      const text = encodeStored(computed, this.#context, MAX_VALUE_LENGTH, storeRule(store));
       return { text, value: () => decodeValue(text) };
     } catch (error) {
-      this.#notStored(error);
+      this.#notStored(miss, error);
       const form = deepStoredFormOf(computed); // its size must not decide its types
       return { value: () => form };
     }
   }
 
   /** Rethrows any error other than a lack of space. */
-  readonly #notStored = (error: unknown): undefined => {
+  #notStored({ store }: Miss, error: unknown): undefined {
     const reason = error instanceof ClusterError ? error.reason : undefined;
     if (reason !== "tooLarge" && reason !== "full") throw error;
     const cause = reason === "full"
-      ? "the store or a member is full: see cluster.health"
-      : `it has more than ${MAX_VALUE_LENGTH} characters as JSON: cache smaller parts`;
-    warnOnce(this.#context, `getOrSet returned a value without storing it, as ${cause}`);
-  };
+      ? `the store ${JSON.stringify(store)} or a member is full: see cluster.health`
+      : `it is too large. ${(error as Error).message}`;
+    const message = `getOrSet returned a value without storing it, as ${cause}`;
+    warnOnce(this.#context, message, `getOrSet ${reason}`);
+  }
 
   async #request(miss: Miss, next: Operation): Promise<Exchange> {
     const sentAt = ++this.#tick;

@@ -8,6 +8,7 @@ import {
   checkKey,
   checkName,
   invalid,
+  warnOfPattern,
   warnOfUnknown,
   warnOnce,
 } from "./arguments.ts";
@@ -16,7 +17,8 @@ import { SingleFlight } from "./get_or_set.ts";
 import { delivered, type StoreHost } from "./member.ts";
 import { storeNamespace } from "../core/keys.ts";
 import type { GetOrSetOptions, ReadOptions, WriteOptions } from "../types.ts";
-import { decodeValue, encodeStored, MAX_VALUE_LENGTH } from "../values.ts";
+import { decodeValue, encodeStored, MAX_VALUE_LENGTH, storeRule } from "../values.ts";
+import type { SizeRule } from "../value_limits.ts";
 import type { Caller, Returned } from "../../coordination/engine.ts";
 import { StoreEndpoint, STORES, type Stores } from "./endpoint.ts";
 import { contentOf, type UpdateInstruction } from "../update_results.ts";
@@ -45,16 +47,16 @@ export const decode = <V>(text: string | null | undefined): V | undefined =>
 
 const PACED: WriteSettings = { isPaced: true };
 
-function encode(context: Caller, value: unknown): string | null {
-  return value === undefined ? null : encodeStored(value, context, MAX_VALUE_LENGTH);
+function encode(context: Caller, value: unknown, rule: SizeRule): string | null {
+  return value === undefined ? null : encodeStored(value, context, MAX_VALUE_LENGTH, rule);
 }
 
-function replacementOf(context: Caller, result: unknown): Replacement {
+function replacementOf(context: Caller, result: unknown, rule: SizeRule): Replacement {
   const { keepsValue, value, ttlMs } = contentOf(result);
   if (ttlMs !== undefined && !hasFeature(context.data, "updateTtl")) {
     throw upgradePending(context.state, "use withTtl()", "updateTtl");
   }
-  return { text: keepsValue ? undefined : encode(context, value), ttlMs };
+  return { text: keepsValue ? undefined : encode(context, value, rule), ttlMs };
 }
 
 function settingsOf(
@@ -76,6 +78,7 @@ export class StoreCalls {
   readonly #name: string;
   readonly #host: StoreHost<Caller>;
   readonly #defaultTtlMs: number;
+  readonly #sizeRule: SizeRule;
   /** Set by `enter`. */
   stores!: Stores;
   #engine: Caller | undefined;
@@ -86,6 +89,7 @@ export class StoreCalls {
     this.namespace = storeNamespace(name);
     this.#name = name;
     this.#host = host;
+    this.#sizeRule = storeRule(name);
     this.#defaultTtlMs = checkedTtlMs(ttlMs);
   }
 
@@ -171,7 +175,7 @@ export class StoreCalls {
         this.#host.partition(key),
         this.namespace + key,
         type,
-        encode(context, value),
+        encode(context, value, this.#sizeRule),
         argument,
         this.#ttlOf(context, options.ttlMs),
         settings,
@@ -196,7 +200,8 @@ export class StoreCalls {
       this.#name,
       this.#host.partition(key),
       this.namespace + key,
-      (old) => inCallerContext(() => replacementOf(context, change(decode<V>(old)))),
+      (old) =>
+        inCallerContext(() => replacementOf(context, change(decode<V>(old)), this.#sizeRule)),
       this.#ttlOf(context, options.ttlMs),
       settings,
     );
@@ -237,6 +242,7 @@ export class StoreCalls {
       STORE_FLIGHTS,
       () => new SingleFlight(context, this.#host.waiting),
     ).load({
+      store: this.#name,
       partition: this.#host.partition(key),
       key: this.namespace + key,
       ttlMs,
@@ -256,6 +262,7 @@ export class StoreCalls {
     this.enterScan(NO_OPTIONS, PREFIX_OPTIONS, method);
     const { prefix = "" } = options;
     checkKey(prefix);
+    warnOfPattern(this.#engine!, this.#name, prefix);
     return this.namespace + prefix;
   }
 }

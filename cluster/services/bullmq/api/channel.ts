@@ -213,13 +213,17 @@ function deliver(batch: readonly Pending[], responses: readonly CommandResponse[
   batch.forEach((pending, i) => {
     const response = responses[i];
     if (Array.isArray(response)) pending.resolve(response[0]);
-    else if (response !== null) pending.reject(refusalOf(response as string));
+    else if (response !== null) pending.reject(refusalOf(response as string, pending));
   });
 }
 
-function refusalOf(why: string): Error {
-  const message = `Cannot use BullMQ as ${why}`;
-  return why === TOO_LARGE ? new ClusterError("tooLarge", message) : new TypeError(message);
+function refusalOf(why: string, { text }: Pending): Error {
+  if (why !== TOO_LARGE) return new TypeError(`Cannot use BullMQ as ${why}`);
+  const [, queue] = JSON.parse(text) as [name: string, queue: string];
+  return new ClusterError(
+    "tooLarge",
+    `Cannot use BullMQ's queue ${JSON.stringify(queue)} as ${why}`,
+  );
 }
 
 function withOutcome(cause: unknown, isOpen: boolean): unknown {

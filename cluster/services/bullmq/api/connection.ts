@@ -12,6 +12,9 @@ import { type Caller, Channel, type Pending } from "./channel.ts";
 import type { Link } from "./link.ts";
 import { closedError, isStopped, NoHostError } from "./request_errors.ts";
 
+/** BullMQ has turned a `Buffer` into JSON, which a command quotes again. */
+const BUFFER_AS_JSON = '\\"type\\":\\"Buffer\\"';
+
 const MAX_COMMAND_LENGTH = 8 * 1024 * 1024;
 /** Below a client's timeout. */
 const MAX_POLL_MS = 2_500;
@@ -113,8 +116,15 @@ export class Connection implements Caller {
       if (this.isClosed) throw closedError("this queue, worker or listener");
       const text = JSON.stringify([name, queue, ...args]);
       if (text.length > MAX_COMMAND_LENGTH) {
-        const why = "a job, flow or result must be at most 8 MiB: store large data elsewhere";
-        throw new ClusterError("tooLarge", `Cannot use BullMQ as ${why}`);
+        const cause = text.includes(BUFFER_AS_JSON)
+          ? ", in which binary data takes up to four characters a byte"
+          : "";
+        throw new ClusterError(
+          "tooLarge",
+          `Cannot use BullMQ's queue ${
+            JSON.stringify(queue)
+          } as a job, flow or result must be at most 8 MiB: current value is ${text.length} characters as JSON${cause}. Store large data elsewhere`,
+        );
       }
       const end = () => (pending.isSettled = true, this.#pending.delete(pending));
       const pending: Pending = {

@@ -14,6 +14,7 @@ import { upgradePending } from "../../../coordination/protocol.ts";
 import type { CallOptions } from "../../../../kit/calls.ts";
 import { assertOptions } from "../../../../kit/pure/arguments.ts";
 import { encodeStored } from "../../../store/values.ts";
+import { jsonRule } from "../../../store/value_limits.ts";
 import { MAX_MESSAGE_LENGTH } from "../core/limits.ts";
 import { metricsOf } from "./metrics.ts";
 import { assertChannelName, callbacksOf } from "./arguments.ts";
@@ -75,7 +76,7 @@ export function channelOf<T>(internals: HostInternals, name: string): Channel<T>
         const context = enter("publish", options, CALL_OPTIONS);
         const sent = part.channels!.publish(
           name,
-          encodeStored(message, context, MAX_MESSAGE_LENGTH),
+          encodeMessage(name, message, context),
         );
         const { signal } = options;
         return internals.waiting(
@@ -109,8 +110,14 @@ export function channelOf<T>(internals: HostInternals, name: string): Channel<T>
  * @throws What `publish()` rejects with.
  */
 export function enqueue(internals: HostInternals, name: string, message: unknown): void {
-  const text = encodeStored(message, readyMember(internals, "publish"), MAX_MESSAGE_LENGTH);
+  const text = encodeMessage(name, message, readyMember(internals, "publish"));
   internals.part("channels", channelsPart).channels!.enqueue(name, text);
+}
+
+function encodeMessage(name: string, message: unknown, context: Caller): string {
+  const rule = () =>
+    jsonRule(`publish to the channel ${JSON.stringify(name)}`, "a message", MAX_MESSAGE_LENGTH);
+  return encodeStored(message, context, MAX_MESSAGE_LENGTH, rule);
 }
 
 function readyMember(internals: HostInternals, action: string): Caller {

@@ -4,7 +4,7 @@ import { SingleSends } from "../../../member/relay/order.ts";
 import { packAll, unpack } from "../../../member/relay/protocol.ts";
 import { labelOf } from "../failures.ts";
 import type { ObjectRequest } from "../protocol.ts";
-import { assertName } from "../values.ts";
+import { assertName, callRule } from "../values.ts";
 import type { ClientObjects } from "./types.ts";
 
 /** The client's half of objects. */
@@ -22,7 +22,8 @@ function clientObjects<T>(
 ): ClientObjects<T> {
   assertName("use objects", "kind", kind);
   const call = async (key: string, method: string, values: readonly unknown[]) => {
-    const [args, trace] = [packAll(values), traceContext()];
+    const args = packAll(values, callRule({ kind, key }, method, "arguments"));
+    const trace = traceContext();
     const { value } = await calls.run((order) =>
       session.request({ type: "object", kind, key, method, args, trace, order })
     );

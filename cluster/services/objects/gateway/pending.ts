@@ -1,10 +1,12 @@
 import { hasFeature } from "../../../coordination/core/features.ts";
 import { tooFewReplicas } from "../../../coordination/core/replicas/min_replicas.ts";
 import { traceContext } from "../../../../kit/tracing.ts";
+import { tooLarge } from "../../../store/value_limits.ts";
+import { hasBinary } from "../../../store/values.ts";
 import { chains } from "../chain.ts";
 import { type Failure, failureOf, labelOf, unknownMethodMessage } from "../failures.ts";
 import { MAX_MESSAGE_BYTES } from "../limits.ts";
-import { assertFits, decodeOptional, encodeOptional } from "../values.ts";
+import { assertFits, callRule, decodeOptional, encodeOptional } from "../values.ts";
 import { decodeError } from "../../../member/relay/errors.ts";
 import type { Message } from "../wire/messages.ts";
 import type { Channel } from "../wire/bodies.ts";
@@ -89,12 +91,15 @@ export class PendingCall extends PendingRequest {
     this.#readers = readers;
     this.#trace = trace;
     let bytes = method.length;
-    assertFits("call a method", "its name", bytes, MAX_MESSAGE_BYTES);
-    this.#args = args.map((arg) => {
-      const text = encodeOptional(arg, readers);
-      assertFits("call a method", "its arguments", bytes += text.length, MAX_MESSAGE_BYTES);
-      return text;
-    });
+    assertFits("call a method", target, "its name", bytes, MAX_MESSAGE_BYTES);
+    const rule = callRule(target, method, "arguments");
+    const texts: string[] = this.#args = [];
+    for (const arg of args) {
+      const text = encodeOptional(arg, readers, rule);
+      texts.push(text);
+      bytes += text.length;
+      if (bytes > MAX_MESSAGE_BYTES) throw tooLarge(rule(), bytes, texts.some(hasBinary));
+    }
     this.bytes = bytes;
   }
 

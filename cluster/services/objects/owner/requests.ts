@@ -9,8 +9,8 @@ import { inSpan } from "../../../../kit/tracing.ts";
 import { headersOf, listOf } from "../../../../transport/server/headers.ts";
 import { MAX_HOP_MS } from "../chain.ts";
 import { type Failure, labelOf, unknownMethodMessage } from "../failures.ts";
-import { MAX_MESSAGE_BYTES, REQUEST_TIMEOUT_MS } from "../limits.ts";
-import { assertFits, decodeOptional, encodeOptional } from "../values.ts";
+import { REQUEST_TIMEOUT_MS } from "../limits.ts";
+import { callRule, decodeOptional, encodeOptional } from "../values.ts";
 import { type Channel, CREDIT_BYTES } from "../wire/bodies.ts";
 import { encodeError } from "../../../member/relay/errors.ts";
 import type { Message, RequestMessage } from "../wire/messages.ts";
@@ -113,9 +113,8 @@ class CallEvent extends RequestEvent<Message<"call">> implements ObjectEvent {
   }
 
   returned(value: unknown): string {
-    const text = encodeOptional(value, this.services.readers);
-    assertFits("return a result", "it", text.length, MAX_MESSAGE_BYTES);
-    return text;
+    const rule = callRule(this.request, this.request.method, "result");
+    return encodeOptional(value, this.services.readers, rule);
   }
 
   complete(value: string): void {

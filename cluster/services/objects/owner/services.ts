@@ -51,6 +51,7 @@ export class OwnerServices {
   /** The number of the latest `WriteBarrier`. */
   lastWriter: number = 0;
   readonly #context: Context;
+  readonly #warned = new Set<string>();
   readonly #throttle = new LogThrottle(10_000);
   #lastCopy: Uint8Array | undefined;
   #tickedMs: number;
@@ -130,6 +131,13 @@ export class OwnerServices {
     const suppressed = this.#throttle.pass(`${fields.kind} ${message}`, this.clock.now());
     if (suppressed === undefined) return;
     this.logger.warn(message, { ...fields, ...(suppressed > 0 && { more: suppressed }) });
+  }
+
+  /** Logs a warning only for the first object that causes it. The messages must be few. */
+  warnOnce(message: string, { kind, key }: { readonly kind: string; readonly key: string }): void {
+    if (this.#warned.has(message)) return;
+    this.#warned.add(message);
+    this.logger.warn(message, { kind, key });
   }
 
   tick(nowMs: number): void {

@@ -8,7 +8,7 @@ import { misuse } from "../../../../kit/pure/options.ts";
 import { MAX_MESSAGE_BYTES } from "../limits.ts";
 import { decodeMutable } from "../../../store/values.ts";
 import type { ObjectSocket } from "../types.ts";
-import { assertFits, encodeOptional, sizeOf } from "../values.ts";
+import { assertFits, encodeSized } from "../values.ts";
 import type { Message } from "../wire/messages.ts";
 import type { Link } from "../wire/link.ts";
 import type { ActiveObject, ObjectEvent } from "./event.ts";
@@ -87,11 +87,15 @@ export class OwnedSocket {
    * plain data, or too large.
    */
   setData(data: unknown): void {
-    const text = encodeOptional(data, this.#services.readers, 2 * MAX_DATA_BYTES);
-    const isNew = text !== this.#syncedData;
-    if (isNew) assertFits("set a socket's data", "it", sizeOf(text), MAX_DATA_BYTES);
+    const text = data === undefined ? "" : encodeSized(
+      "set a socket's data",
+      this.#slot,
+      data,
+      this.#services.readers,
+      MAX_DATA_BYTES,
+    );
     this.#data = data;
-    if (!isNew) return;
+    if (text === this.#syncedData) return;
     this.#syncedData = text;
     this.#send({ type: "keep", socket: this.id, data: text });
   }
@@ -105,7 +109,9 @@ export class OwnedSocket {
     }
   }
 
+  /** @throws {ClusterError} `tooLarge`. */
   deliver(activation: ActiveObject, data: string | Uint8Array): void {
+    assertFits("send a message", this.#slot, "it", data.length, MAX_MESSAGE_BYTES);
     if (!this.isOpen) return;
     const copy = typeof data === "string" ? data : this.#services.copyOf(data);
     activation.output((isCommitted) =>
@@ -233,7 +239,6 @@ class SocketHandle implements ObjectSocket {
     if (typeof data !== "string" && !(data instanceof Uint8Array)) {
       throw new TypeError(misuse(action, "it must be a string or a Uint8Array", data));
     }
-    assertFits(action, "it", data.length, MAX_MESSAGE_BYTES);
     this.#socket.deliver(activation, data);
   }
 

@@ -1,13 +1,14 @@
 import { assertBoolean, assertOptions, assertRange } from "../../../../kit/pure/arguments.ts";
 import { misuse } from "../../../../kit/pure/options.ts";
-import { shown } from "../../../../kit/pure/words.ts";
+import { patternWarningOf, shown } from "../../../../kit/pure/words.ts";
 import { utf8Length } from "../../../../kit/pure/utf8_length.ts";
 import { ClusterError } from "../../../coordination/errors.ts";
-import { decodeValue, encodeValue } from "../../../store/values.ts";
+import { decodeValue } from "../../../store/values.ts";
+import { labelOf } from "../failures.ts";
 import { storageGroupOf } from "../stored_format.ts";
 import { MIB } from "../limits.ts";
 import type { EntriesOptions, ObjectStorage } from "../types.ts";
-import { assertFits, assertName, sizeOf } from "../values.ts";
+import { assertFits, assertName, encodeSized, sizeOf } from "../values.ts";
 import type { ActiveObject } from "./event.ts";
 import type { ObjectScope } from "./scope.ts";
 import type { OwnerServices } from "./services.ts";
@@ -31,6 +32,7 @@ export interface StorageHost extends Pick<ActiveObject, "assertActive"> {
 export class ActivationStorage implements ObjectStorage {
   readonly #activation: StorageHost;
   readonly #services: OwnerServices;
+  readonly #object: ObjectScope;
   readonly #data: OwnedData;
   readonly #group: string;
   readonly #encoded = new Map<string, string>();
@@ -42,6 +44,7 @@ export class ActivationStorage implements ObjectStorage {
   constructor(slot: ObjectScope, activation: StorageHost, data: OwnedData) {
     const { kind, key, services } = slot;
     this.#services = services;
+    this.#object = slot;
     this.#activation = activation;
     this.#data = data;
     this.#group = storageGroupOf(kind, key);
@@ -64,6 +67,8 @@ export class ActivationStorage implements ObjectStorage {
   entries<V>(options?: string | EntriesOptions): IterableIterator<[name: string, value: V]> {
     this.#activation.assertActive("read");
     const range = rangeOf(options);
+    const warning = patternWarningOf(range.prefix, "an object's storage");
+    if (warning !== undefined) this.#services.warnOnce(warning, this.#object);
     this.#sorted ??= new SortedNames(this.#encoded.keys());
     const names = this.#sorted.range(range);
     const texts = names.map((name) => this.#encoded.get(name)!);
@@ -74,11 +79,10 @@ export class ActivationStorage implements ObjectStorage {
     const action = "store a value";
     this.#activation.assertActive(action);
     assertName(action, "name", name);
-    const text = encodeValue(value, this.#services.readers, 2 * MAX_VALUE_BYTES);
+    const text = encodeSized(action, this.#object, value, this.#services.readers, MAX_VALUE_BYTES);
     const bytes = sizeOf(text);
     const addedBytes = name.length + bytes - this.#bytesOf(name);
-    assertFits(action, "it", bytes, MAX_VALUE_BYTES);
-    assertFits(action, "its object", this.#bytes + addedBytes, MAX_OBJECT_BYTES);
+    assertFits(action, this.#object, "all its data", this.#bytes + addedBytes, MAX_OBJECT_BYTES);
     const { barrier } = this.#activation;
     const growthBytes = addedBytes + (this.#encoded.has(name) ? 0 : this.#overheadBytes);
     // A turn may use the room that it has freed, or a compaction would delete and then fail to store.
@@ -114,7 +118,9 @@ export class ActivationStorage implements ObjectStorage {
     if (bytes > MAX_CLEARED_BYTES) {
       throw new ClusterError(
         "tooLarge",
-        `Cannot delete ${this.#encoded.size} values at once as their keys exceed ${MAX_CLEARED_BYTES} bytes: delete some, await, and repeat`,
+        `Cannot delete ${this.#encoded.size} values of the object ${
+          labelOf(this.#object)
+        } at once as their keys exceed ${MAX_CLEARED_BYTES} bytes: delete some, await, and repeat`,
       );
     }
     this.#sorted = undefined;

@@ -9,25 +9,31 @@ import type { Logger } from "../../../../kit/logger.ts";
 import { wordOf } from "../../../../kit/pure/words.ts";
 import { jsonFormOf } from "../../../store/value_forms.ts";
 import { encodeValue, MAX_VALUE_LENGTH, NO_VALUE, type Readers } from "../../../store/values.ts";
+import { jsonRule } from "../../../store/value_limits.ts";
 import { NOT_STORED } from "../core/records.ts";
 
 /** Queues need protocol level 2, at which members read all types. */
 const READERS: Readers = { state: { ...NO_STATE, level: levelFor("extendedValues") } };
-const MAX_CAUSE_LENGTH = 200;
+const MAX_CAUSE_LENGTH = 300;
 
 /**
  * The types that a store accepts are kept, and other values take their JSON form.
  *
  * @param logger Is warned of an instance whose content is lost.
+ * @param queue The queue of a new task, for the error.
  * @throws {TypeError | ClusterError} For a value that has no JSON form; `tooLarge`.
  */
-export function encodeData(value: unknown, logger?: Logger): string {
+export function encodeData(value: unknown, logger?: Logger, queue?: string): string {
   if (value === undefined) return NO_VALUE;
   return encodeValue(
     value,
     READERS,
     MAX_VALUE_LENGTH,
     (part, isItem) => jsonFormOf(part, isItem, logger),
+    queue === undefined
+      ? undefined
+      : () =>
+        jsonRule(`add a task to the queue ${JSON.stringify(queue)}`, "its data", MAX_VALUE_LENGTH),
   );
 }
 

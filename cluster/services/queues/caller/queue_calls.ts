@@ -172,7 +172,7 @@ export function queueClientOf<T, R = unknown>(
         backoffMs,
         priority,
         onDuplicate,
-        data: encodeData(value, context.logger),
+        data: encodeData(value, context.logger, queue),
       } as const;
       const partition = host.partition(placementOf(command.name));
       const added = context.connect(QUEUES).add(

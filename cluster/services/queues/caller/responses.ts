@@ -84,7 +84,9 @@ export function resultOf(outcome: TaskOutcome, queue: string, id: string): unkno
       if (!outcome[1].startsWith(NOT_STORED)) return decodeMutable(outcome[1]);
       throw missing(
         "resultNotStored",
-        `the task succeeded, but its result was not stored: ${outcome[1].slice(1)}`,
+        `the task succeeded, but the queue ${JSON.stringify(queue)} did not store its result: ${
+          outcome[1].slice(1)
+        }`,
       );
     case "failed": {
       const { 1: error, 2: details } = outcome;

@@ -53,7 +53,7 @@ export function queueCalls<T, R>(
       const settings = taskSettingsOf(options);
       const onDuplicate = options.id === undefined ? undefined : settings.onDuplicate;
       const args = [
-        data === undefined ? "" : encodeData(data, logger),
+        data === undefined ? "" : encodeData(data, logger, queue),
         pack({ ...settings, id, key, onDuplicate }),
       ];
       // A repetition would take its own task for a duplicate.
