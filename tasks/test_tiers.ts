@@ -13,7 +13,7 @@ const SLOW: readonly RegExp[] = [
   /\/bullmq\/(api\/link|bounds|copy|monitoring|parity)_test/,
   /^(examples|tests\/embedding)\//,
   /^adapters\/(bullmq|calls|counters|express-session|host|keyv|rate-limit|rate-limit\/tolerance|rate-limiter-flexible|socket\.io\/parity|unstorage)_test/,
-  /\/(browser|etcd|fuzz|postgres|scale|faults|processes)_test/,
+  /\/(browser|database\/heads|etcd|fuzz|postgres|scale|faults|processes)_test/,
   /^cli\/(backup|commands|operator|salvage|secret|tls|up)_test/,
   /\/client\/(call|channel|client|locks|data\/(data|failover|requests))_test/,
   /(^|\/)(jobs\/api\/once|store\/(wal\/restart|memory\/(budget|zones))|raft\/wal\/damage)_test/,

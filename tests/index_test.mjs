@@ -607,6 +607,7 @@ for (
     "cluster/start/mistakes_test.ts",
     "cluster/start/namespaces_test.ts",
     "cluster/start/processes_test.ts",
+    "cluster/store/database/heads_test.ts",
     "cluster/store/database/postgres_test.ts",
     "cluster/store/guarantees_test.ts",
     "cluster/store/invalidation_test.ts",

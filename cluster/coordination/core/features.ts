@@ -138,6 +138,8 @@ const LEVELS = {
   retiredRuns: 8,
   /** The operation `swapWithTtl`, with which an update replaces the TTL. */
   updateTtl: 8,
+  /** Heads in PostgreSQL move to rows whose key changes, so that a held snapshot does not slow writes down. */
+  movedHeads: 8,
 } as const;
 
 /** The name of a feature. */

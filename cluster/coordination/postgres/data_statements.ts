@@ -5,6 +5,24 @@
  * `id` is `CLUSTER/PARTITION`, of a fixed length. A row's adds `/COPY/`, then `e` for an entry or `r`
  * for a request, and its key. With one key column, every access is a lookup or a range of the index.
  *
+ * While any session holds a snapshot, PostgreSQL keeps all later versions of a row, and a lookup of its
+ * `id` visits each. A head that every write updates would make writes slower without bound. So a fence
+ * can move a head's revision and header to its **tip**, the row `CLUSTER/PARTITION.NUMBER`, whose number
+ * grows every few writes. A descending scan finds the tip before the versions with earlier numbers.
+ * A moved head keeps its epoch, and has no `revision`.
+ *
+ * Fencing holds for these reasons, also against releases that know no tips:
+ *
+ * 1. Every fence and write locks the head's row until it commits, so those of a partition are serial.
+ * 2. A write that has waited for the lock sees the head as it is now. It updates the row that holds the
+ *    revision only if the latest version of that row has its fence. Its snapshot may show an outdated
+ *    tip, or none, but then the fence has changed, and the write fails as it should.
+ * 3. A fence reads the tip in a statement after the one that locks, so it sees every earlier write.
+ * 4. An earlier release's fence gives the head a revision again, after which no write uses the tip. Its
+ *    writes compare the head's revision, so they never apply to a moved head.
+ * 5. An earlier release takes the `value` of a moved head for a damaged header, and loads nothing. It
+ *    cannot lead in a cluster that has moved heads, as that takes the feature `movedHeads`.
+ *
  * @module
  */
 import { createHash } from "node:crypto";
@@ -25,6 +43,12 @@ export const PURGE_ROWS = 8_192;
 /** A longer key is stored in the column `key`, and its hash in `id`. */
 const MAX_INLINE_KEY_LENGTH = 256;
 const CLUSTER_LENGTH = 10, PARTITION_LENGTH = 4;
+/** The head of the row `id`. */
+const HEAD_ID = `left(id, ${CLUSTER_LENGTH + 1 + PARTITION_LENGTH})`;
+/** The `value` of a moved head. */
+const MOVED = "'moved'";
+/** Bounds the versions of one `id`. The updates in between need no index entry and no vacuum. */
+const WRITES_PER_TIP = 16;
 /** Statistics are far off while the table fills, and a scan would then read all of it for each commit. */
 const INDEX_SETTINGS =
   "set_config('enable_seqscan', 'off', true), set_config('enable_bitmapscan', 'off', true)";
@@ -54,6 +78,7 @@ export function inspectDataTable(table: string): readonly Statement[] {
 /** Statements on the partitions of one cluster. */
 export class DataStatements {
   readonly #write: string;
+  readonly #heads: string;
   /** Whether the head `$1` has the epoch `$2` and the revision `$3`. */
   readonly #holdsFence: string;
   readonly #table: string;
@@ -63,35 +88,57 @@ export class DataStatements {
   constructor(table: string, clusterName: string, lineage: string) {
     this.#table = table;
     this.#write = writeStatement(table);
+    this.#heads = headsQuery(table);
     this.#holdsFence =
-      `EXISTS (SELECT FROM ${table} WHERE id = $1 AND epoch = $2 AND revision = $3)`;
+      `EXISTS (SELECT FROM ${this.#heads} WHERE id = $1 AND epoch = $2 AND revision = $3)`;
     this.#label = toAscii(`${clusterName} ${lineage}`);
     this.#cluster = hash(this.#label).slice(0, CLUSTER_LENGTH);
   }
 
   /** Returns the heads as {@link heads} does, with their `value`. Sorting avoids deadlocks. */
-  fence(fences: readonly Fence[]): readonly Statement[] {
+  fence(fences: readonly Fence[], mayMove: boolean): readonly Statement[] {
     const sorted = fences.toSorted((a, b) => a.partition - b.partition);
+    const given = "unnest($1::text[], $2::bigint[], $3::bigint[]) AS given (id, epoch, revision)";
+    const values = [
+      `{${sorted.map(({ partition }) => this.#head(partition))}}`,
+      `{${sorted.map(({ epoch }) => epoch)}}`,
+      `{${sorted.map(({ revision }) => revision)}}`,
+    ];
     return [
       [`INSERT INTO ${this.#table} (id, value) VALUES ('format', '${DATA_FORMAT}') ON CONFLICT DO NOTHING`],
+      // It also locks the heads that it does not update.
       [
-        `INSERT INTO ${this.#table} AS head (key, id, epoch, revision)
-        SELECT $1::text, * FROM unnest($2::text[], $3::bigint[], $4::bigint[])
-        ON CONFLICT (id) DO UPDATE SET epoch = excluded.epoch, revision = excluded.revision
+        `INSERT INTO ${this.#table} AS head (key, id, epoch, revision) SELECT $4::text, * FROM ${given}
+        ON CONFLICT (id) DO UPDATE SET epoch = excluded.epoch,
+          revision = CASE WHEN head.revision IS NOT NULL THEN excluded.revision END
         WHERE (head.epoch, head.revision) < (excluded.epoch, excluded.revision)`,
+        ...values,
         this.#label,
-        `{${sorted.map(({ partition }) => this.#head(partition))}}`,
-        `{${sorted.map(({ epoch }) => epoch)}}`,
-        `{${sorted.map(({ revision }) => revision)}}`,
       ],
-      ...this.heads(fences.map(({ partition }) => partition), ", value"),
+      USE_INDEX,
+      [
+        `WITH due AS (SELECT id, tip_id, value, epoch, given.revision
+          FROM ${this.#heads} JOIN ${given} USING (id, epoch)
+          WHERE id = ANY($1::text[]) AND given.revision >= coalesce(heads.revision, 0) AND (is_moved OR $4::boolean)),
+        tips AS (INSERT INTO ${this.#table} (id, value, position, epoch, revision)
+          SELECT coalesce(tip_id, ${tipId("0")}), value, 0, epoch, revision FROM due
+          ON CONFLICT (id) DO UPDATE SET value = excluded.value, epoch = excluded.epoch, revision = excluded.revision)
+        UPDATE ${this.#table} SET value = ${MOVED}, revision = NULL
+        WHERE id = ANY(ARRAY(SELECT id FROM due)) AND revision IS NOT NULL`,
+        ...values,
+        String(mayMove),
+      ],
+      [
+        `SELECT id, epoch::text, revision::text, value FROM ${this.#heads} WHERE id = ANY($1::text[])`,
+        values[0]!,
+      ],
     ];
   }
 
   /** Returns `id`, `epoch` and `revision`. */
-  heads(partitions: readonly number[], columns: string = ""): readonly Statement[] {
+  heads(partitions: readonly number[]): readonly Statement[] {
     return [USE_INDEX, [
-      `SELECT id, epoch::text, revision::text${columns} FROM ${this.#table} WHERE id = ANY($1::text[])`,
+      `SELECT id, epoch::text, revision::text FROM ${this.#heads} WHERE id = ANY($1::text[])`,
       `{${partitions.map((one) => this.#head(one))}}`,
     ]];
   }
@@ -107,7 +154,7 @@ export class DataStatements {
       SELECT key FROM head LIMIT ${PAGE_ROWS}`]];
   }
 
-  /** Returns the `id` of each head that had its fence. An update that waited for a row lock compares again. */
+  /** Returns the `id` of each head that had its fence. */
   write(writes: readonly PartitionWrite[], revision: number): readonly Statement[] {
     const heads = writes.map(({ partition }) => this.#head(partition));
     const fences = writes.map((one, at) => `${heads[at]}:${one.epoch}:${one.revision}`);
@@ -211,14 +258,39 @@ export function parsePage(page: string): StoredRow[] {
   return rows;
 }
 
-/** In a parameter of lines, an empty line is NULL. */
+/** The `id` of a tip of the head of the row `id`, after a number of writes. */
+function tipId(writes: string): string {
+  return `${HEAD_ID} || '.' || lpad(to_hex((${writes}) / ${WRITES_PER_TIP}), 16, '0')`;
+}
+
+/** Selects from the tip of the row `head`. */
+function tipQuery(table: string, columns: string): string {
+  return `(SELECT ${columns} FROM ${table}
+    WHERE id > head.id || '.' AND id < head.id || '/' ORDER BY id DESC LIMIT 1)`;
+}
+
+/** The relation `heads`, in which moved heads have the `revision` and `value` of their tips. */
+function headsQuery(table: string): string {
+  const isMoved = `(head.revision IS NULL OR head.value = ${MOVED})`;
+  return `(SELECT head.id, head.epoch, tip.id AS tip_id, ${isMoved} AS is_moved,
+      coalesce(head.revision, CASE WHEN tip.epoch = head.epoch THEN tip.revision END) AS revision,
+      CASE WHEN ${isMoved} AND tip.id IS NOT NULL THEN tip.value ELSE head.value END AS value
+    FROM ${table} AS head LEFT JOIN LATERAL ${tipQuery(table, "*")} AS tip ON true) AS heads`;
+}
+
+/** In a parameter of lines, an empty line is NULL. A tip's `position` counts its writes, and a head has none. */
 function writeStatement(table: string): string {
   const lines = (parameter: number): string => `string_to_array($${parameter}, chr(10), '')`;
-  const isWon = `left(id, ${CLUSTER_LENGTH + 1 + PARTITION_LENGTH}) = ANY(ARRAY(TABLE won))`;
-  return `WITH won AS (UPDATE ${table} SET revision = $1, value = (SELECT ${
-    lines(4)
-  })[array_position($2::text[], id)]
-      WHERE id = ANY($2::text[]) AND concat_ws(':', id, epoch, revision) = ANY($3::text[]) RETURNING id),
+  const isWon = `${HEAD_ID} = ANY(ARRAY(TABLE won))`;
+  return `WITH head AS (SELECT ctid, id, revision FROM ${table} WHERE id = ANY($2::text[]) FOR NO KEY UPDATE),
+    won AS (UPDATE ${table} SET id = coalesce(${
+    tipId("position + 1")
+  }, id), position = position + 1,
+        revision = $1, value = (SELECT ${lines(4)})[array_position($2::text[], ${HEAD_ID})]
+      WHERE ctid = ANY(ARRAY(SELECT CASE WHEN revision IS NULL THEN ${
+    tipQuery(table, "ctid")
+  } ELSE ctid END FROM head))
+        AND concat_ws(':', ${HEAD_ID}, epoch, revision) = ANY($3::text[]) RETURNING ${HEAD_ID} AS id),
     put AS (INSERT INTO ${table} AS stored (id, key, value, position, expires_ms)
       SELECT * FROM unnest(${
     [5, 6, 7].map(lines)

@@ -64,9 +64,13 @@ export class PostgresStorage implements PartitionStorage {
     });
   }
 
-  async fence(lineage: string, fences: readonly Fence[]): Promise<readonly Head[]> {
+  async fence(
+    lineage: string,
+    fences: readonly Fence[],
+    mayMove: boolean,
+  ): Promise<readonly Head[]> {
     await this.open();
-    const rows = await this.#query("data_fence", lineage, (sql) => sql.fence(fences));
+    const rows = await this.#query("data_fence", lineage, (sql) => sql.fence(fences, mayMove));
     if (rows.length < fences.length) {
       throw new KeyValueError(
         "away",

@@ -139,7 +139,11 @@ describe("persistence in a real PostgreSQL", needsPostgres(), () => {
           epoch: copyOf(partition).epoch + pick([-1, 0, 1]),
           revision: revision - pick([0, 5]),
         }));
-        assertEquals(sorted(await storage.fence("x", fences)), sorted(model.fence(fences)));
+        const mayMove = revision > 30 && random() < 0.7;
+        assertEquals(
+          sorted(await storage.fence("x", fences, mayMove)),
+          sorted(model.fence(fences)),
+        );
       } else if (draw < 0.3) {
         const keep = copyOf(pick(partitions));
         await storage.purge("x", keep, 5);
@@ -168,6 +172,8 @@ describe("persistence in a real PostgreSQL", needsPostgres(), () => {
       );
       assertEquals(sorted(await storage.verify("x", partitions)), sorted(model.verify(partitions)));
     }
+    const tips = `SELECT FROM ${table}_data WHERE id LIKE '%.000000000000000_' AND position > 16`;
+    assertEquals((await client.queryData("data_read", () => [[tips]])).length, 3);
     assertEquals(await storage.verify("another cluster", [0]), []);
   }
 
@@ -234,6 +240,31 @@ describe("persistence in a real PostgreSQL", needsPostgres(), () => {
     );
   });
 
+  it("heads move once no member is of an earlier release, also those of running leaders", async ({ join, sql }) => {
+    const inPlace = async () =>
+      (await sql("SELECT FROM DATA WHERE key > '' AND revision > 0")).length;
+    const all = [await join("old", { maxProtocol: 7 }), await join("a")];
+    await fill(all[1].store("s"), 40);
+    await settled(all);
+    assertEquals(await inPlace(), 4);
+    await all[0].close();
+    const upgraded = await join("old");
+    await eventually(async () => assertEquals(await inPlace(), 0));
+    await fill(upgraded.store("t"), 40);
+    await Promise.all([upgraded.close(), all[1].close()]);
+    const next = await join("next");
+    assertEquals([await size(next.store("s")), await size(next.store("t"))], [40, 40]);
+  });
+
+  it("a leader rewrites a partition whose tip was deleted", async ({ join, sql }) => {
+    const a = await join("a", { partitions: 1 });
+    await a.store("s").set("k", 1);
+    await sql("DELETE FROM DATA WHERE epoch > 0 AND key IS NULL");
+    await a.store("s").set("l", 1);
+    await a.close();
+    assertEquals(await size((await join("b", { partitions: 1 })).store("s")), 2);
+  });
+
   it("rows follow the live data under churn", async ({ join, sql }) => {
     const a = await join("a");
     for (let round = 0; round < 5; round++) {
@@ -243,7 +274,7 @@ describe("persistence in a real PostgreSQL", needsPostgres(), () => {
       ]);
       await a.store(`s${round}`).clear();
     }
-    await eventually(async () => assert((await sql("SELECT FROM DATA")).length <= 1 + 2 * 4));
+    await eventually(async () => assert((await sql("SELECT FROM DATA")).length <= 1 + 3 * 4));
   });
 
   it("an idle leader refills a table that was dropped or truncated", async ({ join, sql, rows }) => {

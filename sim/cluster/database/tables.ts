@@ -20,7 +20,10 @@ interface Partition {
 /** The contents of a database at one moment. */
 export type Contents = ReadonlyMap<number, Partition>;
 
-/** The transactions of `PartitionStorage` for one cluster. The SQL is tested against this model. */
+/**
+ * The transactions of `PartitionStorage` for one cluster. The SQL is tested against this model, with
+ * heads that have moved and with others, since no call can tell them apart.
+ */
 export class Tables {
   /** Replaced by each change, so that an earlier value serves as a backup. */
   contents: Contents = new Map();
