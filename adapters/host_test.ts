@@ -138,12 +138,16 @@ function testAdapters(maxProtocol) {
   });
 
   it("declare their store's policy, and let a cache drop what it cannot store", async () => {
-    using configure = recorded("configure");
+    const runtime = runtimeOf(member);
     const cache = keyvStore(client, { name: "cache", evict: "lru", maxBytes: Infinity });
     assertEquals([await cache.set("a", "1"), await cache.set("a", "1".repeat(2e6))], [true, false]);
     assertEquals(await cache.get("a"), undefined);
-    if (maxProtocol < 7) assertEquals(configure.calls.length, 1);
-    await runtimeOf(member).until(({ stores }) => stores?.some(({ evict }) => evict), "test");
+    await runtime.until(({ stores }) => stores?.some(({ evict }) => evict), "test");
+    // A later write does not declare it again.
+    await runtime.propose({ type: "configureStore", name: "cache", evict: true, maxBytes: 1e7 });
+    await cache.set("a", "1");
+    await runtime.propose({ type: "advance", past: 0 });
+    assertEquals(runtime.state.stores.find(({ name }) => name === "cache").maxBytes, 1e7);
   });
 
   it("restore their policy in a rollback, after another member has changed it", async () => {

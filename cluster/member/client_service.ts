@@ -5,10 +5,9 @@
  *
  * @module
  */
-import type { QueuePolicy } from "../coordination/core/state.ts";
 import type { Caller, Endpoint } from "../coordination/engine.ts";
 import type { MemberContext } from "../coordination/member_context.ts";
-import type { CallSettings } from "../store/caller/call.ts";
+import type { Declaration, Declarations } from "../store/caller/declarations.ts";
 import type { RequestContext, StoreHost } from "../store/caller/member.ts";
 import type { HostInternals } from "./internals.ts";
 import type { ClientOrder } from "./relay/order.ts";
@@ -27,7 +26,7 @@ export interface ServiceClient<Request> extends Omit<Caller, "data"> {
   /** A second session, so that no renewal of a lease waits behind the program's calls. */
   readonly leases: ClientSession<Request>;
   readonly order: ClientOrder;
-  readonly policies: ClientPolicies;
+  readonly policies: ClientPolicies<Request>;
   /** The timeout of each call. */
   readonly timeoutMs: number;
   /** The work that `close()` awaits while requests are still served. Afterwards `watchers` end. */
@@ -49,11 +48,15 @@ export interface ServiceEnvironment
   readonly waiting: <T>(promise: Promise<T>) => Promise<T>;
 }
 
-/** The policies that the client has declared. */
-export interface ClientPolicies {
-  declare(name: string, policy: QueuePolicy): void;
-  /** Calls `send` in call order, once the declared policy is in force. Rejects if that fails. */
-  whenInForce<T>(name: string, settings: CallSettings, send: () => T | Promise<T>): T | Promise<T>;
+/** Commits the policies that the client declares. */
+export interface ClientPolicies<Request> {
+  /** @param requestOf Returns the request that commits one. `ifAbsent` is set for a cluster that may have lost it. */
+  open<Policy>(
+    requestOf: (
+      declaration: Declaration<Policy>,
+      ifAbsent: boolean,
+    ) => SafeRequest<Request | ClientRequest>,
+  ): Declarations<Policy>;
 }
 
 /** Sends requests to one member, and changes to another when that one cannot serve them. */

@@ -10,6 +10,8 @@
 import { checkPolicy, HIT_LIMIT, IF_EXISTS, invalid, warnOfUnknown } from "./caller/arguments.ts";
 import type { Caller } from "../coordination/engine.ts";
 import type { StoreHost } from "./caller/member.ts";
+import type { DeclaredPolicy } from "./caller/declarations.ts";
+import { policyHandleOf } from "./caller/policy_handle.ts";
 import type { Listing } from "./caller/prefix_calls.ts";
 import { decode, NO_OPTIONS, READ_OPTIONS, StoreCalls } from "./caller/store_calls.ts";
 import type { Store, StoreEntry, StoreOptions, WriteOptions } from "./types.ts";
@@ -70,7 +72,7 @@ function sharedMethodsOf<V>(
   host: StoreHost<Caller>,
 ): Omit<Store<V>, "entries"> {
   const { namespace } = calls;
-  if (options !== undefined && options !== null) configure(name, options, host);
+  calls.policy = policyHandleOf(host, STORES, name, policyOf(options ?? undefined, host));
   return {
     async get(key, options = NO_OPTIONS) {
       calls.enter(options, READ_OPTIONS);
@@ -152,11 +154,16 @@ function replicaMethodsOf<V>(calls: StoreCalls, host: StoreHost): Pick<Store<V>,
   };
 }
 
-function configure(name: string, options: StoreOptions, host: StoreHost<Caller>): void {
+/** `undefined`: the options name no part of a policy. */
+function policyOf(
+  options: StoreOptions | undefined,
+  host: StoreHost<Caller>,
+): DeclaredPolicy | undefined {
+  if (options === undefined) return undefined;
   const { evict, maxBytes, persist } = options;
   checkPolicy(options);
-  host.onStart((context) => {
-    warnOfUnknown(context, options, ["ttlMs", "evict", "maxBytes", "persist"]);
-    context.connect(STORES).configure(name, evict, maxBytes, persist);
-  });
+  host.onStart((context) =>
+    warnOfUnknown(context, options, ["ttlMs", "evict", "maxBytes", "persist"])
+  );
+  return (evict ?? maxBytes ?? persist) === undefined ? undefined : { evict, maxBytes, persist };
 }

@@ -28,7 +28,7 @@ import type { ClientContext } from "../scope.ts";
 import type { ClientEnvironment } from "./environment.ts";
 import type { Link } from "./link.ts";
 import { ClientOrder } from "../../member/relay/order.ts";
-import { DeclaredPolicies } from "./policies.ts";
+import { ClientPolicies } from "./policies.ts";
 import { Session } from "./session.ts";
 
 /** The member is asked about the partitions whose calls have waited this long. */
@@ -56,7 +56,7 @@ export class ClientCaller implements ServiceClient<never> {
   readonly session: Session;
   readonly leases: Session;
   readonly order: ClientOrder;
-  readonly policies: DeclaredPolicies;
+  readonly policies: ClientPolicies;
   readonly requests: StoreCaller;
   readonly data: { level: number; readonly clockSkewMs: 0; readonly stats: StoreStats };
   /** It has only the protocol level and the leaders. These three are set by the first link. */
@@ -96,7 +96,7 @@ export class ClientCaller implements ServiceClient<never> {
       detectsFreezes: true,
       restore: (link) => this.policies.restore(link),
       // The workers of other processes need the policies, even while this client is idle.
-      staysConnected: () => !this.policies.isEmpty,
+      staysConnected: () => this.policies.hasServices,
       follow: ({ routing }) => ({
         version: routing?.version ?? 0,
         stalled: [...new Set(this.requests.stalled(STALL_MS))].slice(0, MAX_STALLED),
@@ -105,7 +105,7 @@ export class ClientCaller implements ServiceClient<never> {
     });
     const id = [0, 1].map(() => Math.floor(this.random() * 2 ** 52).toString(36)).join("_");
     this.order = new ClientOrder(id);
-    this.policies = new DeclaredPolicies(this.session, this.order);
+    this.policies = new ClientPolicies(this.session, this.order);
     const route = this.#route.bind(this);
     const data = {
       level: 0,
@@ -199,7 +199,6 @@ export class ClientCaller implements ServiceClient<never> {
   }
 
   #follow(link: Link): void {
-    this.policies.sendStores(link);
     const hasMoved = link !== this.#link;
     if (!hasMoved && link.routing === this.#routing) return;
     this.#link = link;

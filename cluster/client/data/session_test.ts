@@ -7,9 +7,11 @@ import { settle, VirtualClock } from "../../../tests/support/virtual_clock.ts";
 import { memConnPair } from "../../../transport/memory/memory_conn.ts";
 import { NotServedError } from "../../../transport/protocols/protocols.ts";
 import { Connection } from "../../../transport/rpc/connection.ts";
+import { Components } from "../../coordination/components.ts";
+import { clientPoliciesOf } from "../../services/queues/client/policies.ts";
 import { Scopes } from "../scope.ts";
 import { ClientOrder } from "../../member/relay/order.ts";
-import { DeclaredPolicies } from "./policies.ts";
+import { ClientPolicies } from "./policies.ts";
 import { Session } from "./session.ts";
 
 /** A session whose endpoints lead to the scripted members in `routes`. A member's `seen` names the calls that it got. */
@@ -56,14 +58,14 @@ function sessionAt(routes) {
   }, {
     detectsFreezes: true,
     restore: (link) => policies.restore(link),
-    staysConnected: () => !policies.isEmpty,
+    staysConnected: () => policies.hasServices,
   });
-  const policies = new DeclaredPolicies(session, new ClientOrder("client"));
+  const order = new ClientOrder("client"), policies = new ClientPolicies(session, order);
   return {
     clock,
     dials,
     session,
-    policies,
+    policies: clientPoliciesOf({ components: new Components(), order, policies }),
     open: () => dials.filter(({ aborted }) => !aborted).length,
     send: (name, options = {}, type = "store") =>
       session.requestUnordered({ type, name }, options).then(

@@ -1,7 +1,7 @@
 import { ANY_REPLICA } from "../../member/relay/protocol.ts";
 import type { Stores } from "../../store/caller/endpoint.ts";
 import { NO_SETTINGS, type ReadSettings, StoreOperations } from "../../store/caller/operations.ts";
-import type { DeclaredPolicy } from "../../store/caller/policy.ts";
+import { type DeclaredPolicy, STORE_POLICIES } from "../../store/caller/declarations.ts";
 import { AWAIT_COMMIT, operation, type Value } from "../../store/core/operation.ts";
 import type { ClientCaller } from "./caller.ts";
 
@@ -19,6 +19,7 @@ export class ClientStores extends StoreOperations implements Omit<Stores, "entri
   constructor(caller: ClientCaller) {
     super(caller);
     this.#caller = caller;
+    caller.components.get(STORE_POLICIES, () => caller.policies.stores);
   }
 
   /** `nearest` is linearizable too, since the next member's replica could lack this client's writes. */
@@ -34,8 +35,11 @@ export class ClientStores extends StoreOperations implements Omit<Stores, "entri
     return this.#caller.requests.run(partition, get, { signal, isOrdered: true }, asValue);
   }
 
-  configure(...[name, evict, maxBytes, persist]: Parameters<Stores["configure"]>): void {
-    if ((evict ?? maxBytes ?? persist) === undefined) return;
-    this.#caller.policies.declareStore(name, sendablePolicy({ evict, maxBytes, persist }));
+  declare(name: string, policy: DeclaredPolicy): void {
+    this.#caller.policies.stores.declare(name, sendablePolicy(policy));
+  }
+
+  forget(name: string): void {
+    this.#caller.policies.stores.all.delete(name);
   }
 }

@@ -13,11 +13,12 @@ import {
   AWAIT_PENDING_WRITES,
   checkKey,
   checkName,
+  checkPolicy,
   invalid,
 } from "../../store/caller/arguments.ts";
 import { restoring } from "../../store/caller/failures.ts";
 import type { StoreContext, StoreHost } from "../../store/caller/member.ts";
-import { forgetPolicy } from "../../store/caller/policy.ts";
+import { commitPolicy } from "../../store/caller/policy.ts";
 import {
   joined,
   type Listing,
@@ -67,8 +68,9 @@ export class OlderStoreCalls {
     const declared = this.#declaredPolicies.get(stream) ?? new Set<string>();
     const text = JSON.stringify([store, policy]);
     if (declared.has(text)) return;
-    forgetPolicy(this.#context, store);
-    storeOf(store, policy, this.#host);
+    checkName("its name", store);
+    checkPolicy(policy);
+    commitPolicy(this.#context, store, policy).catch(() => {}); // the member has closed
     this.#declaredPolicies.set(stream, declared.add(text));
     trimOldest(declared, MAX_DECLARED_POLICIES);
   }

@@ -4,7 +4,7 @@ import { ClusterError } from "../../coordination/errors.ts";
 import { isRequestOrder } from "../../../kit/pure/request_order.ts";
 import { StoppedError } from "../../../kit/stopped_error.ts";
 import { checkName, checkPolicy, type StorePolicyOptions } from "../../store/caller/arguments.ts";
-import { declarePolicy, forgetPolicy } from "../../store/caller/policy.ts";
+import { commitPolicy } from "../../store/caller/policy.ts";
 import type { Connection } from "../../../transport/rpc/connection.ts";
 import { MemberRpc } from "../../../transport/rpc/member_rpc.ts";
 import { type ClientHandlers, entriesOf, type Service, type ServiceContext } from "../service.ts";
@@ -153,11 +153,10 @@ export class ClientRelay {
     checkName("its name", store);
     checkPolicy(policy as StorePolicyOptions);
     if (ifAbsent && context.state.stores?.some(({ name }) => name === store)) return;
-    forgetPolicy(context, store);
     await context.calls.run(
       "configure a store",
       {},
-      async () => await declarePolicy(context, store, policy, order && { order, isFirst }),
+      () => commitPolicy(context, store, policy, order && { order, isFirst }),
     );
   }
 }

@@ -9,7 +9,7 @@ import { NO_STATE } from "../../coordination/core/state.ts";
 import type { RequestOrder } from "../../../kit/pure/request_order.ts";
 import type { OlderRequest } from "../compat/client_requests.ts";
 import type { Cause } from "../../store/caller/failures.ts";
-import type { DeclaredPolicy } from "../../store/caller/policy.ts";
+import type { DeclaredPolicy } from "../../store/caller/declarations.ts";
 import type { Operation, Result } from "../../store/core/operation.ts";
 import { operationCodec, resultCodec } from "../../store/wire/operation_codec.ts";
 import { decodeValue, encodeValue, type Readers } from "../../store/values.ts";

@@ -2,6 +2,7 @@ import type { RequestId } from "../core/change.ts";
 import type { Operation, Refused, Result, Value } from "../core/operation.ts";
 import type { CallStats } from "../stats.ts";
 import type { KeyCalls } from "./call_order.ts";
+import type { Declaration } from "./declarations.ts";
 
 /** The heap of a waiting call beside its key and value. */
 const CALL_OVERHEAD_BYTES = 400;
@@ -27,6 +28,8 @@ export interface CallSettings {
   readonly stats?: CallStats | undefined;
   /** The number of the user's calls that it carries, for `stats`. @default {1} */
   readonly count?: number | undefined;
+  /** The policy that must be in force first. */
+  readonly policy?: Declaration | undefined;
 }
 
 /** One call to a store, over all its attempts. */
@@ -44,6 +47,7 @@ export class Call {
   /** Its weight in the latency histogram; 0 if it is not timed. */
   readonly weight: number;
   readonly readLocally: CallSettings["readLocally"];
+  readonly policy: Declaration | undefined;
   operation: Operation;
   /** Set by a handler that has to wait. It resolves to the handler that goes on with the same result. */
   nextHandler: Promise<ResultHandler<unknown>> | undefined;
@@ -86,6 +90,7 @@ export class Call {
     this.isPaced = settings.isPaced === true;
     this.request = settings.request;
     this.readLocally = settings.readLocally;
+    this.policy = settings.policy;
     this.stats = settings.stats;
     this.count = settings.count ?? 1;
     this.weight = settings.stats?.sample(nowMs, this.count) ?? 0;

@@ -6,10 +6,10 @@
 import type { Endpoint, Returned } from "../../coordination/engine.ts";
 import { storeNamespace } from "../core/keys.ts";
 import { ABSENT, AWAIT_COMMIT, operation, type Value } from "../core/operation.ts";
-import type { StoreOptions } from "../types.ts";
+import type { DeclaredPolicy } from "./declarations.ts";
 import type { StoreContext } from "./member.ts";
 import { NO_SETTINGS, type ReadResult, type ReadSettings, StoreOperations } from "./operations.ts";
-import { declarePolicy } from "./policy.ts";
+import { storePoliciesOf } from "./policy.ts";
 import { localEntries } from "./scans.ts";
 
 /** The methods of {@link STORES}. */
@@ -25,7 +25,8 @@ export const STORES: Endpoint<Stores> = {
     clear: "request",
     list: "request",
     entries: "stream",
-    configure: "notification",
+    declare: "notification",
+    forget: "notification",
   },
 };
 
@@ -89,13 +90,12 @@ export class StoreEndpoint extends StoreOperations {
     return localEntries(this.#context, namespace, isLed, signal);
   }
 
-  configure(
-    name: string,
-    evict: StoreOptions["evict"],
-    maxBytes: number | undefined,
-    persist: boolean | undefined,
-  ): void {
-    void declarePolicy(this.#context, name, { evict, maxBytes, persist });
+  declare(name: string, policy: DeclaredPolicy): void {
+    storePoliciesOf(this.#context).declare(name, policy);
+  }
+
+  forget(name: string): void {
+    storePoliciesOf(this.#context).all.delete(name);
   }
 
   /** Reads after this member's writes of the key: locally if that is possible by then, or from the leader. */

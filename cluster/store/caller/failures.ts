@@ -18,6 +18,7 @@ export function restoring(action: string): ClusterError {
 export type Cause = readonly [reason: string, text: string];
 
 const OVERLOADED: Cause = ["overloaded", "too many calls are waiting. Lower the rate"];
+const NO_POLICY: Cause = ["timeout", "its policy is not in force yet. See cluster.health"];
 
 const CONTENDED =
   "updates of its key took the time. Make their functions faster, spread them over more keys, or use increment()";
@@ -48,7 +49,8 @@ export function failureOf(
   }
   const stall = causeOf(call.partition);
   const isQueued = refusal === "busy" || call.attempts === 0;
-  const [reason, general] = stall[0] === "timeout" && isQueued ? OVERLOADED : stall;
+  const own = call.policy?.waiting.has(call) ? NO_POLICY : isQueued ? OVERLOADED : stall;
+  const [reason, general] = stall[0] === "timeout" ? own : stall;
   const ageMs = nowMs - call.startedMs;
   const cause = stall[0] === "timeout" ? causeOnKey(call, ageMs) ?? general : general;
   const age = ageMs < 1_000 ? `${Math.round(ageMs)} ms` : `${Math.round(ageMs / 1_000)} s`;

@@ -7,10 +7,12 @@
 import { hasFeature } from "../../coordination/core/features.ts";
 import type { Returned } from "../../coordination/engine.ts";
 import { namedRequest } from "../core/deduplication.ts";
+import { namespaceOf } from "../core/keys.ts";
 import { type Done, isSwap, type Operation, operation, type Value } from "../core/operation.ts";
 import type { CallStats } from "../stats.ts";
 import type { ReadOptions } from "../types.ts";
 import type { ResultHandler, Served } from "./call.ts";
+import { type Declaration, STORE_POLICIES } from "./declarations.ts";
 import { restoring } from "./failures.ts";
 import type { RequestContext } from "./member.ts";
 import { clearEntries, continueListing, type Listing, startListing } from "./prefix_calls.ts";
@@ -146,7 +148,9 @@ export class StoreOperations {
 
   /** Runs one step of `getOrSet`, outside the order of its key's calls. */
   send(partition: number, step: Operation): Promise<Served> {
-    return this.#context.requests.run(partition, step, {}, (result) => result);
+    const store = namespaceOf(step.key).slice(0, -1);
+    const policy = step.type === "fill" ? this.#policyFor(store, step) : undefined;
+    return this.#context.requests.run(partition, step, { policy }, (result) => result);
   }
 
   clear(prefix: string, { signal }: ReadSettings): Promise<number> {
@@ -185,7 +189,14 @@ export class StoreOperations {
       ? undefined
       : namedRequest(key, id, ...type === "set" || type === "reserve" ? [] : [type]);
     const stats = this.count(data.stats.of(store).writes);
-    const settings = { signal, request, stats, isPaced, isOrdered: true };
+    const policy = this.#policyFor(store, first);
+    const settings = { signal, request, stats, isPaced, isOrdered: true, policy };
     return requests.run(partition, first, settings, handle);
+  }
+
+  /** An operation that stores no value needs no policy. */
+  #policyFor(store: string, { type, text }: Operation): Declaration | undefined {
+    if (type === "set" ? text === null : type === "take" || type === "touch") return undefined;
+    return this.#context.components.find(STORE_POLICIES)?.all.get(store);
   }
 }

@@ -6,22 +6,14 @@ import type { RequestOrder } from "../../../kit/pure/request_order.ts";
 import { pause } from "../../../kit/scheduling/clock_waits.ts";
 import { storeNamespace } from "../core/keys.ts";
 import { operation, type Page } from "../core/operation.ts";
-import { type StorePolicyOptions, warnOnce } from "./arguments.ts";
+import { warnOnce } from "./arguments.ts";
+import { Declarations, type DeclaredPolicy, STORE_POLICIES } from "./declarations.ts";
 import type { StoreContext } from "./member.ts";
 import { pages } from "./scans.ts";
 import type { ComponentKey } from "../../coordination/components.ts";
 
-const STORE_POLICIES: ComponentKey<Map<string, { text: string; done: Promise<void> }>> = {
-  name: "store policies",
-};
-
-/** How a store limits its memory and whether it is persisted, in the whole cluster. */
-type Policy = Omit<ConfigureStore, "type" | "hasEntries">;
-
-/** A policy as the user has given it. */
-export type DeclaredPolicy = {
-  readonly [Name in keyof StorePolicyOptions]?: StorePolicyOptions[Name] | undefined;
-};
+/** The last unfinished commit of each store's policy. */
+const STORE_COMMITS: ComponentKey<Map<string, Promise<unknown>>> = { name: "store commits" };
 
 /** What a client adds to its declaration. */
 export interface RelayedPolicy {
@@ -32,59 +24,59 @@ export interface RelayedPolicy {
 
 const RETRY_MS = 250;
 
-/**
- * Commits a policy as soon as the protocol level allows. A process proposes each policy once, so
- * that members with different code do not overwrite each other with every request. It never rejects.
- */
-export function declarePolicy(
+/** The member's one instance. */
+export function storePoliciesOf(context: StoreContext): Declarations<DeclaredPolicy> {
+  return context.components.get(STORE_POLICIES, () =>
+    new Declarations({
+      commit: ({ name, policy }) => commitPolicy(context, name, policy),
+      // The data plane holds the writes that a database would store under the wrong policy.
+      holdsCalls: () => false,
+    }));
+}
+
+/** Commits a policy after the store's earlier ones, as soon as the protocol level allows. */
+export async function commitPolicy(
   context: StoreContext,
   name: string,
   { evict, maxBytes, persist }: DeclaredPolicy,
   relayed?: RelayedPolicy,
-): Promise<void> | undefined {
+): Promise<void> {
   const keepsLimits = evict === undefined && maxBytes === undefined;
   const setsPersist = persist !== undefined && context.data.database !== undefined;
   if (keepsLimits && !setsPersist) return;
   const isLimited = maxBytes !== undefined && maxBytes <= Number.MAX_SAFE_INTEGER;
-  const policy: Policy = {
+  const command: ConfigureStore = {
+    type: "configureStore",
     name,
     evict: evict === "lru",
     ...(keepsLimits && { keepsLimits }),
     ...(setsPersist && { persist }),
     ...(isLimited && { maxBytes: Math.floor(maxBytes) }),
   };
-  const declared = context.components.get(STORE_POLICIES, () => new Map());
-  const text = JSON.stringify(policy);
-  const previous = declared.get(name);
-  if (previous?.text === text) return previous.done;
-  const release = holdWrites(context, storeNamespace(name));
-  const commit = async () => {
-    await previous?.done;
-    const features: readonly Feature[] = policy.persist === undefined
+  const commits = context.components.get(STORE_COMMITS, () => new Map());
+  const commit = async (previous: Promise<unknown> | undefined) => {
+    await previous?.catch(() => {});
+    const features: readonly Feature[] = !setsPersist
       ? ["memoryBudget"]
-      : policy.keepsLimits
+      : keepsLimits
       ? ["databasePersistence"]
       : ["memoryBudget", "databasePersistence"];
     for (const feature of features) {
       await context.until((state) => hasFeature(state, feature), "configure a store");
-      if (await propose(context, { type: "configureStore", ...policy }, relayed)) continue;
-      declared.delete(name);
+      if (await propose(context, command, relayed)) continue;
       return warnOnce(
         context,
         "a store's evict and maxBytes are ignored, as 1,024 stores have a policy: use key prefixes in fewer stores",
       );
     }
   };
-  const done = commit().catch(() => {}).then(release); // the member has closed
-  // A client's request may be late, and then its policy is not in force.
-  declared.set(name, { text: relayed ? "" : text, done });
-  return done;
-}
-
-/** Makes the next declaration count even if it repeats the last, which another member may have replaced since. */
-export function forgetPolicy(context: StoreContext, name: string): void {
-  const previous = context.components.get(STORE_POLICIES, () => new Map()).get(name);
-  if (previous !== undefined) previous.text = "";
+  const release = holdWrites(context, storeNamespace(name));
+  const done = commit(commits.get(name));
+  commits.set(name, done);
+  return await done.finally(() => {
+    if (commits.get(name) === done) commits.delete(name);
+    release();
+  });
 }
 
 async function propose(

@@ -5,6 +5,7 @@
  * @module
  */
 import { CALL_TIMEOUT_MS } from "../../coordination/core/timing.ts";
+import { runStep } from "../../../kit/faults.ts";
 import { tuple } from "../../../kit/pure/tuple.ts";
 import { hasFeature } from "../../coordination/core/features.ts";
 import { NO_STATE, type State } from "../../coordination/core/state.ts";
@@ -28,6 +29,7 @@ import type { DataPlane } from "../server/data_plane.ts";
 import { Call, CallList, type CallSettings, type ResultHandler, type Served } from "./call.ts";
 import { CallOrder } from "./call_order.ts";
 import { ContentionProbes } from "./contention.ts";
+import { failedPolicy } from "./declarations.ts";
 import { type Cause, failureOf, permanentFailureOf, refusalAfter } from "./failures.ts";
 import { OwnWrites } from "./own_writes.ts";
 import { ReadPacer } from "./read_pacer.ts";
@@ -286,7 +288,8 @@ export class StoreCaller {
 
   #attempt(call: Call): void {
     if (call.isFinished || call.isHeld || this.#isClosed || call.signal?.aborted) return;
-    const { operation } = call;
+    const { operation, policy } = call;
+    if (policy?.isInForce === false && this.#awaitsPolicy(call)) return;
     if (call.attempts > 0) {
       const { clock, wallMs } = this.#context;
       const wasRefused = this.#retries.delete(call) && call.refusal !== "interrupted";
@@ -310,6 +313,14 @@ export class StoreCaller {
     operation.isFirstAttempt = call.attempts === 0 && call.request !== undefined &&
       hasFeature(this.#data, "unloggedAttempts");
     this.#data.route(call.partition, operation, new Attempt(this, call));
+  }
+
+  #awaitsPolicy(call: Call): boolean {
+    const resume = (error: unknown): void => {
+      if (error === undefined) return this.#attempt(call);
+      this.#fail(call, failedPolicy(error, call.openWrites > 0 ? "unknown" : "not-done"));
+    };
+    return call.policy!.holds(call, (error) => runStep(() => resume(error), this.#context.fail));
   }
 
   #refused(call: Call, reason: Refused["reason"]): void {
@@ -418,6 +429,7 @@ export class StoreCaller {
       call.stats!.latency.add(this.#context.clock.now() - call.startedMs, call.weight);
     }
     if (call.refusal !== undefined) this.#retries.delete(call);
+    if (!hasSucceeded) call.policy?.waiting.delete(call);
     this.order.delete(call, hasSucceeded);
     this.#windowOf(call.operation).release(call);
   }

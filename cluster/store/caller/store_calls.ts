@@ -29,6 +29,7 @@ import type {
   WriteSettings,
   WriteType,
 } from "./operations.ts";
+import type { PolicyHandle } from "./policy_handle.ts";
 import type { Listing } from "./prefix_calls.ts";
 import type { ComponentKey } from "../../coordination/components.ts";
 
@@ -81,6 +82,8 @@ export class StoreCalls {
   readonly #sizeRule: SizeRule;
   /** Set by `enter`. */
   stores!: Stores;
+  /** Every method of the handle can reach this. */
+  policy: PolicyHandle | undefined;
   #engine: Caller | undefined;
 
   constructor(name: string, ttlMs: number, host: StoreHost<Caller>) {

@@ -12,6 +12,7 @@ import { checkedDurationMs } from "../caller/arguments.ts";
 import { assertFunction, assertOptions } from "../../../../kit/pure/arguments.ts";
 import { assertInteger, misuse } from "../../../../kit/pure/options.ts";
 import { StoppedError } from "../../../../kit/stopped_error.ts";
+import type { PolicyHandle } from "../../../store/caller/policy_handle.ts";
 import type { QueueWorker, TaskHandler, WorkOptions } from "./types.ts";
 import { WORKERS } from "../worker/endpoint.ts";
 import { type RelayedTasks, runnerOf } from "../worker/task_runner.ts";
@@ -52,11 +53,12 @@ export function settingsOf(
 export function workerStarter(
   internals: HostInternals,
   owner: "member" | "client",
-): (settings: WorkerSettings) => QueueWorker {
-  const openIds = new Set<number>();
+): (settings: WorkerSettings, policy: PolicyHandle) => QueueWorker {
+  /** An open worker keeps its queue's policy declared. */
+  const openIds = new Map<number, PolicyHandle>();
   let lastId = 0;
   internals.onStart((context) => context.connect(WORKERS));
-  return (settings) => {
+  return (settings, policy) => {
     assertNotClosed(internals, WORK);
     const onReload = redeclare(internals, `worker ${settings.queue}`);
     if (openIds.size >= MAX_WORKERS) {
@@ -65,7 +67,7 @@ export function workerStarter(
       );
     }
     const id = ++lastId;
-    openIds.add(id);
+    openIds.set(id, policy);
     let closeRunning: ReturnType<typeof runWorker> | undefined;
     internals.onStart((context) => {
       if (openIds.has(id)) closeRunning = runWorker(context, id, settings);

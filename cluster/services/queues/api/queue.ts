@@ -1,11 +1,9 @@
 import type { Cluster } from "../../../cluster.ts";
 import { internalsOf } from "../../../member/internals.ts";
-import { policyOf } from "../caller/arguments.ts";
-import { queueClientOf } from "../caller/queue_calls.ts";
+import { queueClientOf, queuePolicyHandleOf } from "../caller/queue_calls.ts";
 import type { QueueOptions } from "../caller/types.ts";
 import { settingsOf, workerStarter } from "./handle.ts";
 import type { Queue, TaskHandler, WorkOptions } from "./types.ts";
-import { QUEUES } from "../caller/endpoint.ts";
 
 /**
  * A durable queue of tasks, spread over all partitions. A name refers to the same queue on every
@@ -43,9 +41,8 @@ export function queue<T = unknown, R = unknown>(
   internals.assertConsensus("use a queue");
   const { running, waiting } = internals;
   const partition = (key: string) => cluster.partition(key);
-  const client = queueClientOf<T, R>(name, { running, waiting, partition, isPaced: true });
-  const policy = policyOf(options);
-  if (policy) internals.onStart((context) => context.connect(QUEUES).declare(name, policy));
+  const policy = queuePolicyHandleOf(internals, name, options);
+  const client = queueClientOf<T, R>(name, { running, waiting, partition, isPaced: true, policy });
   const startWorker = internals.part("queues", (host) => workerStarter(host, "member"));
   return Object.freeze({
     ...internals.early.wrap(client, {
@@ -61,6 +58,6 @@ export function queue<T = unknown, R = unknown>(
       failed: "scan",
     }, ["add"]),
     work: (handler: TaskHandler<T>, options: WorkOptions = {}) =>
-      startWorker(settingsOf(name, handler as TaskHandler<unknown>, options)),
+      startWorker(settingsOf(name, handler as TaskHandler<unknown>, options), policy),
   });
 }

@@ -4,6 +4,7 @@
  * @module
  */
 import { hasFeature } from "../../../coordination/core/features.ts";
+import type { QueuePolicy } from "../../../coordination/core/state.ts";
 import type { Endpoint } from "../../../coordination/engine.ts";
 import type { CallOptions } from "../../../../kit/calls.ts";
 import type { RequestContext, StoreContext } from "../../../store/caller/member.ts";
@@ -31,6 +32,7 @@ export const QUEUES: Endpoint<QueueEndpoint> = {
     configure: "request",
     isPaused: "request",
     declare: "notification",
+    forget: "notification",
   },
 };
 
@@ -140,7 +142,12 @@ export class QueueEndpoint extends QueueOperations {
     return policiesOf(context).recordOf(queue)?.paused === true;
   }
 
-  declare(...args: Parameters<Policies["declare"]>): void {
-    policiesOf(this.#context).declare(...args);
+  declare(queue: string, policy: QueuePolicy): void {
+    policiesOf(this.#context).declarations.declare(queue, policy);
+  }
+
+  forget(queue: string): void {
+    this.afterAdds();
+    policiesOf(this.#context).declarations.all.delete(queue);
   }
 }

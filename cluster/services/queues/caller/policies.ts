@@ -20,47 +20,27 @@ import { levelOf, upgradePending } from "../../../coordination/protocol.ts";
 import type { CallOptions } from "../../../../kit/calls.ts";
 import { detached } from "../../../../kit/context.ts";
 import { pause, within } from "../../../../kit/scheduling/clock_waits.ts";
-import { trimOldest } from "../../../../kit/pure/trim_oldest.ts";
 import { warnOnce } from "../../../store/caller/arguments.ts";
-import type { CallSettings } from "../../../store/caller/call.ts";
+import { type Declaration, Declarations } from "../../../store/caller/declarations.ts";
 import type { ComponentKey } from "../../../coordination/components.ts";
+import { QUEUE_POLICIES } from "./send.ts";
 
-const QUEUE_POLICIES: ComponentKey<Policies> = { name: "queue policies" };
-/** What holds calls for a declared policy: a member's {@link Policies}, or a client's counterpart. */
-export const POLICY_GATE: ComponentKey<Pick<Policies, "whenInForce">> = QUEUE_POLICIES;
+const QUEUE_RECORDS: ComponentKey<Policies> = { name: "queue records" };
 
 const CONFIGURE = "set the policy of a queue";
 const RETRY_MS = 250;
 
 type Change = Omit<ConfigureQueue, "type">;
-type Send<T> = () => T | Promise<T>;
-/** Sends a held call, or rejects it. */
-type Held = (error?: unknown) => void;
 
 /** The member's one instance. */
 export function policiesOf(context: MemberContext): Policies {
-  return context.components.get(QUEUE_POLICIES, () => new Policies(context));
-}
-
-/** Calls `send` now, or in call order once the policy that this process has declared is in force. */
-export function whenInForce<T>(
-  { components }: Pick<MemberContext, "components">,
-  queue: string,
-  settings: CallSettings,
-  send: () => Promise<T>,
-): T | Promise<T> {
-  return components.find(POLICY_GATE)?.whenInForce(queue, settings, send) ?? send();
+  return context.components.get(QUEUE_RECORDS, () => new Policies(context));
 }
 
 /** A member's access to each queue's policy, and to whether the queue is paused. */
 export class Policies {
+  readonly declarations: Declarations<QueuePolicy>;
   readonly #context: MemberContext;
-  /** The last policy that this process declared for each queue. */
-  readonly #declared = new Map<string, QueuePolicy>();
-  /** The calls that wait for a declared policy, in call order. */
-  readonly #held = new Map<string, Set<Held>>();
-  /** The declared policies that were committed without `ordered`, until the upgrade. */
-  readonly #partial = new Map<string, QueuePolicy>();
   #records: State["queues"];
   #byName = new Map<string, QueueRecord>();
   /** Proposals commit in call order. */
@@ -68,7 +48,11 @@ export class Policies {
 
   constructor(context: MemberContext) {
     this.#context = context;
-    context.watchers.subscribe(() => this.#completePolicies(), () => {});
+    this.declarations = context.components.get(QUEUE_POLICIES, () =>
+      new Declarations({
+        commit: (declaration, previous) => this.#declare(declaration, previous),
+        holdsCalls: () => this.#holdsCalls(),
+      }));
   }
 
   readonly recordOf = (queue: string): QueueRecord | undefined => {
@@ -85,120 +69,54 @@ export class Policies {
     const context = this.#context;
     const feature = featureOfPolicy(change.policy);
     if (!hasFeature(context.state, feature)) throw upgradePending(context.state, action, feature);
-    await this.#limited(action, options, "unknown", async (signal) => {
+    await this.#limited(action, options, async (signal) => {
       await this.#propose(action, change, signal);
       await appliedByLeaders(context, signal);
     });
   }
 
-  /**
-   * Commits a policy as soon as the protocol level allows. A process proposes each policy once, so
-   * that members with different code do not overwrite each other with every request.
-   */
-  declare(name: string, policy: QueuePolicy): void {
-    const { state, logger, calls } = this.#context;
-    if (JSON.stringify(this.#declared.get(name)) === JSON.stringify(policy)) return;
-    this.#declared.set(name, policy);
-    if (!this.#held.has(name)) {
-      if (hasFeature(state, "queuePolicies") && hasPolicy(this.recordOf(name), policy)) {
-        return this.#trim();
-      }
-      this.#held.set(name, new Set());
-    }
-    const release = (error?: unknown) => {
-      if (this.#declared.get(name) !== policy) return;
-      const held = this.#held.get(name);
-      this.#held.delete(name);
-      for (const call of held ?? []) call(error);
-      this.#trim();
-      if (!(error instanceof ClusterError)) return;
-      this.#declared.delete(name);
-      logger.error("a queue's policy was refused", { queue: name, error });
-    };
-    const ended = new AbortController();
-    detached(() => calls.run(CONFIGURE, {}, () => this.#apply(name, policy, ended.signal)))
-      .finally(() => ended.abort()).then(release, release).catch(this.#context.fail);
-  }
-
-  /** Calls `send` now, or in call order once the policy that this process has declared is in force. */
-  whenInForce<T>(queue: string, settings: CallSettings, send: Send<T>): T | Promise<T> {
-    const held = this.#held.get(queue);
-    if (held === undefined) return send();
-    if (hasFeature(this.#context.state, "queuePolicies")) return this.#hold(held, settings, send);
+  #holdsCalls(): boolean {
+    if (hasFeature(this.#context.state, "queuePolicies")) return true;
     warnOnce(
       this.#context,
       "queues run without their policies until all members support protocol version 3",
     );
-    return send();
+    return false;
   }
 
-  /** Whether {@link whenInForce} may wait. */
-  holdsCalls(queue: string): boolean {
-    return this.#held.has(queue);
-  }
-
-  async #hold<T>(held: Set<Held>, settings: CallSettings, send: Send<T>): Promise<T> {
-    const { signal, stats, count } = settings;
-    let sent: Promise<T> | undefined;
-    await this.#limited(
-      CONFIGURE,
-      signal ? { signal } : {},
-      "not-done",
-      (ended) =>
-        new Promise((resolve, reject) => {
-          const call: Held = (error) => {
-            if (error !== undefined) return reject(error);
-            sent = (async () => await send())();
-            sent.catch(() => {}); // awaited below
-            resolve();
-          };
-          held.add(call);
-          ended.addEventListener("abort", () => held.delete(call));
-        }),
-    ).catch((error) => {
-      stats?.addFailure(error, count);
+  /** Commits a declaration as soon as the protocol level allows, however long an outage lasts. */
+  async #declare(
+    declaration: Declaration<QueuePolicy>,
+    previous: Promise<void> | undefined,
+  ): Promise<void> {
+    const { state, logger, calls } = this.#context;
+    const { name, policy } = declaration;
+    const isCommitted = hasFeature(state, "queuePolicies") &&
+      hasPolicy(this.recordOf(name), policy);
+    if (isCommitted && previous === undefined) return;
+    const ended = new AbortController();
+    try {
+      await detached(() => calls.run(CONFIGURE, {}, () => this.#apply(declaration, ended.signal)));
+    } catch (error) {
+      if (error instanceof ClusterError) {
+        logger.error("a queue's policy was refused", { queue: name, error });
+      }
       throw error;
-    });
-    return await sent!;
-  }
-
-  /** Declares the partial policies again after the upgrade, unless others have replaced them. */
-  #completePolicies(): void {
-    if (this.#partial.size === 0 || !hasFeature(this.#context.state, "unorderedQueues")) return;
-    for (const [name, policy] of this.#partial) {
-      this.#partial.delete(name);
-      const isInForce = hasPolicy(this.recordOf(name), policyAt(levelFor("queuePolicies"), policy));
-      if (this.#declared.get(name) !== policy || !isInForce) continue;
-      this.#declared.delete(name);
-      this.declare(name, { ...policy });
+    } finally {
+      ended.abort();
     }
   }
 
-  /** Forgets the declarations of the default policy, of which there can be any number. */
-  #trim(): void {
-    if (this.#declared.size <= 2 * MAX_QUEUE_RECORDS) return;
-    for (const name of this.#declared.keys()) {
-      if (!this.#held.has(name) && this.recordOf(name) === undefined) this.#declared.delete(name);
-    }
-  }
-
-  async #apply(name: string, policy: QueuePolicy, signal: AbortSignal): Promise<void> {
+  async #apply(declaration: Declaration<QueuePolicy>, signal: AbortSignal): Promise<void> {
     const context = this.#context;
+    const { name, policy } = declaration;
     await context.until((state) => hasFeature(state, "queuePolicies"), CONFIGURE, signal);
-    while (this.#declared.get(name) === policy) {
+    while (declaration.policy === policy) {
       try {
         const supported = policyAt(levelOf(context.state), policy);
         await this.#propose(CONFIGURE, { name, policy: supported }, signal);
-        if (supported !== policy) {
-          warnOnce(
-            context,
-            `the keys of queues stay ordered until all members support protocol version ${
-              levelFor("unorderedQueues")
-            }`,
-          );
-          trimOldest(this.#partial.set(name, policy), MAX_QUEUE_RECORDS);
-          this.#completePolicies();
-        }
+        // The member may close first.
+        if (supported !== policy) this.#complete(declaration, policy, supported).catch(() => {});
         // One unreachable leader must not hold up the calls to all others.
         return await within(
           context.clock,
@@ -210,6 +128,22 @@ export class Policies {
         await pause(context.clock, RETRY_MS, signal);
       }
     }
+  }
+
+  /** Declares a policy again after the upgrade that `ordered` needs, unless another has replaced it. */
+  async #complete(
+    declaration: Declaration<QueuePolicy>,
+    policy: QueuePolicy,
+    committed: QueuePolicy,
+  ): Promise<void> {
+    const level = levelFor("unorderedQueues");
+    warnOnce(
+      this.#context,
+      `the keys of queues stay ordered until all members support protocol version ${level}`,
+    );
+    await this.#context.until((state) => hasFeature(state, "unorderedQueues"), CONFIGURE);
+    const isInForce = hasPolicy(this.recordOf(declaration.name), committed);
+    if (isInForce && declaration.policy === policy) declaration.replace({ ...policy });
   }
 
   async #propose(action: string, change: Change, signal: AbortSignal): Promise<void> {
@@ -229,7 +163,6 @@ export class Policies {
   async #limited(
     action: string,
     options: CallOptions,
-    outcome: ClusterError["outcome"],
     run: (signal: AbortSignal) => Promise<void>,
   ): Promise<void> {
     const { clock, calls, local } = this.#context;
@@ -242,7 +175,7 @@ export class Policies {
       const message = `Cannot ${action} within ${
         CALL_TIMEOUT_MS / 1_000
       } s as ${cause}: see cluster.health`;
-      late.reject(new ClusterError(reason, message, { outcome }));
+      late.reject(new ClusterError(reason, message, { outcome: "unknown" }));
     });
     try {
       await calls.run(action, options, () => Promise.race([run(ended.signal), late.promise]));

@@ -9,14 +9,21 @@ import type { CallOptions } from "../../../../kit/calls.ts";
 import { assertOptions } from "../../../../kit/pure/arguments.ts";
 import { restoring } from "../../../store/caller/failures.ts";
 import { delivered, type StoreHost } from "../../../store/caller/member.ts";
+import { type PolicyHandle, policyHandleOf } from "../../../store/caller/policy_handle.ts";
 import { pages } from "../../../store/caller/scans.ts";
-import { ADD_OPTIONS, assertName, taskSettingsOf } from "./arguments.ts";
+import { ADD_OPTIONS, assertName, policyOf, taskSettingsOf } from "./arguments.ts";
 import type { FoundTask, TaskCounts, TaskOutcome } from "../core/commands.ts";
 import { placementOf, taskName } from "../core/records.ts";
 import { encodeData } from "./data.ts";
 import { failedTaskOf, resultOf, taskInfoOf } from "./responses.ts";
 import { TaskIds } from "./task_ids.ts";
-import type { QueueClient, QueueControls, ResultOptions, TaskOptions } from "./types.ts";
+import type {
+  QueueClient,
+  QueueControls,
+  QueueOptions,
+  ResultOptions,
+  TaskOptions,
+} from "./types.ts";
 import type { Caller } from "../../../coordination/engine.ts";
 import { type QueueEndpoint, QUEUES } from "./endpoint.ts";
 import type { ComponentKey } from "../../../coordination/components.ts";
@@ -27,7 +34,18 @@ const ADD = "add a task";
 const CALL_OPTIONS = ["signal"];
 const NO_OPTIONS = Object.freeze({});
 
-type Host = Omit<StoreHost<Caller>, "onStart">;
+/** Every method of a handle can reach its host, and so keeps the `policy` declared. */
+type Host = Omit<StoreHost<Caller>, "onStart"> & { readonly policy?: PolicyHandle };
+
+/** Declares the policy that a queue's options name. @throws {TypeError | RangeError} When an argument is wrong. */
+export function queuePolicyHandleOf(
+  host: Pick<StoreHost, "onStart">,
+  queue: string,
+  options: QueueOptions | undefined,
+): PolicyHandle {
+  assertName("use a queue", "its name", queue);
+  return policyHandleOf(host, QUEUES, queue, policyOf(options));
+}
 
 /** The member, if it can serve a call that needs a protocol level. */
 export function servingContext(

@@ -4,7 +4,10 @@
  *
  * @module
  */
+import type { ComponentKey } from "../../../coordination/components.ts";
+import type { QueuePolicy } from "../../../coordination/core/state.ts";
 import type { CallSettings, Served } from "../../../store/caller/call.ts";
+import type { Declaration, Declarations } from "../../../store/caller/declarations.ts";
 import type { RequestContext } from "../../../store/caller/member.ts";
 import { TASKS } from "../../../store/core/keys.ts";
 import { type Done, operation } from "../../../store/core/operation.ts";
@@ -19,13 +22,23 @@ import {
   type Renewal,
 } from "../core/commands.ts";
 import { placementOf, taskKey } from "../core/records.ts";
-import { whenInForce } from "./policies.ts";
 import { leaderFailedError } from "./responses.ts";
+
+/** The declarations of a member's or client's queues. */
+export const QUEUE_POLICIES: ComponentKey<Declarations<QueuePolicy>> = { name: "queue policies" };
 
 const NO_SETTINGS: CallSettings = {};
 /** The commands that wait for a declared policy. Those of running tasks must not. */
 const FOLLOW_POLICY: ReadonlySet<string> = new Set(["add", "addBatch", "claim", "retry", "remove"]);
 const resultOf = (served: Served): string | null => (served as Done).result ?? null;
+
+/** The policy that this process has declared for a queue. */
+export function declarationOf(
+  { components }: Pick<RequestContext, "components">,
+  queue: string,
+): Declaration<QueuePolicy> | undefined {
+  return components.find(QUEUE_POLICIES)?.all.get(queue);
+}
 
 /**
  * Resolves once the command is committed. Rejects as a write to a store does. A full member refuses
@@ -48,9 +61,9 @@ export async function sendCommand(
     encodeCommand(command),
     type === "add" || type === "addBatch" ? NEEDS_BUDGET : 0,
   );
-  const send = () => context.requests.run(partition, call, settings, resultOf);
-  const result =
-    await (FOLLOW_POLICY.has(type) ? whenInForce(context, command.queue, settings, send) : send());
+  const policy = FOLLOW_POLICY.has(type) ? declarationOf(context, command.queue) : undefined;
+  if (policy !== undefined) settings = { policy, ...settings };
+  const result = await context.requests.run(partition, call, settings, resultOf);
   if ((type === "retry" || type === "remove") && result === JSON.stringify(LEADER_FAILED)) {
     throw leaderFailedError(type, command.queue);
   }
@@ -65,8 +78,8 @@ export async function sendQuery<T>(
   signal: AbortSignal | undefined,
 ): Promise<T | undefined> {
   const read = operation("query", TASKS, encodeCommand(query));
-  const send = () => context.requests.run(partition, read, { signal }, resultOf);
-  const result = await whenInForce(context, query.queue, { signal }, send);
+  const policy = declarationOf(context, query.queue);
+  const result = await context.requests.run(partition, read, { signal, policy }, resultOf);
   return result === null ? undefined : JSON.parse(result);
 }
 

@@ -13,6 +13,7 @@ import type { WorkerCommand } from "../worker/worker_host.ts";
 import type { LinkFactory } from "../worker/workers.ts";
 import { CommandOrder } from "./command_order.ts";
 import { Heartbeats, type HeartbeatsOptions } from "./heartbeats.ts";
+import { clientPoliciesOf } from "./policies.ts";
 
 const MIN_TIMEOUT_MS = 1_000;
 const MAX_TIMEOUT_MS = 10_000;
@@ -21,12 +22,12 @@ const LATE_CLAIM_MS = 60_000;
 
 /** Returns the factory of a client's links, which share their heartbeats and watches. */
 export function leaseLinks(client: ServiceClient<QueueClientRequest>): LinkFactory {
-  const { leases, policies, environment: { clock, defer, logger, random } } = client;
+  const { leases, environment: { clock, defer, logger, random } } = client;
   const send: HeartbeatsOptions["send"] = async (request) => {
     const relay = () => leases.request({ type: "worker", request }, { timeoutMs: MAX_TIMEOUT_MS });
     // A worker claims nothing before its first heartbeat, so that waits for the queue's policy.
     const sent = request.kind === "heartbeat"
-      ? policies.whenInForce(request.queue, {}, relay)
+      ? clientPoliciesOf(client).whenInForce(request.queue, {}, relay)
       : relay();
     return (await sent).value;
   };

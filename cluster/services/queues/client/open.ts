@@ -4,9 +4,8 @@ import type { ServiceClient } from "../../../member/client_service.ts";
 import { withFallback } from "../../../member/compat/fallback.ts";
 import { settingsOf, WORK, workerStarter } from "../api/handle.ts";
 import type { TaskHandler } from "../api/types.ts";
-import { policyOf } from "../caller/arguments.ts";
 import { QUEUES } from "../caller/endpoint.ts";
-import { queueClientOf } from "../caller/queue_calls.ts";
+import { queueClientOf, queuePolicyHandleOf } from "../caller/queue_calls.ts";
 import type { QueueOptions } from "../caller/types.ts";
 import { queueCalls } from "../compat/client_calls.ts";
 import type { QueueClientRequest } from "../protocol.ts";
@@ -23,7 +22,7 @@ const STOP_TIMEOUT_MS = 2_000;
 export function openQueues(
   client: ServiceClient<QueueClientRequest>,
 ): { queue<T, R>(name: string, options?: QueueOptions): ClientQueue<T, R> } {
-  const { environment, policies, host } = client;
+  const { environment, host } = client;
   const workers = new Workers(environment, leaseLinks(client));
   const queues = new ClientQueues(client);
   client.provide(QUEUES, queues);
@@ -39,15 +38,14 @@ export function openQueues(
   });
   return {
     queue<T, R>(name: string, options?: QueueOptions) {
-      const handle = queueClientOf<T, R>(name, host);
-      const policy = policyOf(options);
-      if (policy !== undefined) policies.declare(name, policy);
+      const policy = queuePolicyHandleOf(host, name, options);
+      const handle = queueClientOf<T, R>(name, { ...host, policy });
       return Object.freeze<ClientQueue<T, R>>({
         ...withFallback(client, handle, () => ({ ...handle, ...queueCalls(client, queues, name) })),
         work(handler, options = {}) {
           const settings = settingsOf(name, handler as TaskHandler<unknown>, options);
           if (isClosing) throw new StoppedError(WORK);
-          return startWorker(settings);
+          return startWorker(settings, policy);
         },
       });
     },

@@ -1,12 +1,13 @@
 import type { CallOptions } from "../../../../kit/calls.ts";
 import { pause } from "../../../../kit/scheduling/clock_waits.ts";
+import type { QueuePolicy } from "../../../coordination/core/state.ts";
 import { isOutage } from "../../../coordination/errors.ts";
 import type { ServiceClient } from "../../../member/client_service.ts";
 import type { Served } from "../../../member/relay/protocol.ts";
 import type { TaskOutcome } from "../core/commands.ts";
 import { parseTaskName } from "../core/records.ts";
 import { type QueueEndpoint, QueueOperations } from "../caller/endpoint.ts";
-import { POLICY_GATE } from "../caller/policies.ts";
+import { clientPoliciesOf } from "./policies.ts";
 import type { TaskAddress } from "../caller/results.ts";
 import type { SafeRequest } from "../../../member/relay/requests.ts";
 import type { QueueCallRequest, QueueClientRequest } from "../protocol.ts";
@@ -20,7 +21,15 @@ export class ClientQueues extends QueueOperations {
   constructor(caller: ServiceClient<QueueClientRequest>) {
     super(caller);
     this.#caller = caller;
-    caller.components.get(POLICY_GATE, () => caller.policies);
+  }
+
+  declare(queue: string, policy: QueuePolicy): void {
+    clientPoliciesOf(this.#caller).declare(queue, policy);
+  }
+
+  forget(queue: string): void {
+    this.afterAdds();
+    clientPoliciesOf(this.#caller).all.delete(queue);
   }
 
   async outcome(
@@ -63,7 +72,7 @@ export class ClientQueues extends QueueOperations {
     request: () => Promise<Served>,
   ): Promise<Value> {
     this.afterAdds();
-    const { value } = await this.#caller.policies.whenInForce(queue, { signal }, request);
+    const { value } = await clientPoliciesOf(this.#caller).whenInForce(queue, { signal }, request);
     return value === "" ? undefined as Value : JSON.parse(value);
   }
 

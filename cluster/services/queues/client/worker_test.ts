@@ -46,8 +46,10 @@ function workerAt(member, handler, options = {}) {
       return value === undefined ? Promise.reject(lost()) : { value };
     },
   };
-  const policies = { whenInForce: (_queue, _settings, send) => send() };
-  const workers = new Workers(environment, leaseLinks({ environment, leases, policies, order }));
+  const components = {
+    get: () => ({ all: new Map(), whenInForce: (_queue, _settings, send) => send() }),
+  };
+  const workers = new Workers(environment, leaseLinks({ environment, leases, components, order }));
   let lastId = 0;
   const work = (name) => {
     void workers.run(++lastId, settingsOf(name, handler, options), runnerOf(handler, environment));

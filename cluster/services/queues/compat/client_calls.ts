@@ -8,6 +8,7 @@ import { failedTaskOf, resultOf, taskInfoOf } from "../caller/responses.ts";
 import type { QueueClient, QueueControls, QueueStats, TaskOptions } from "../caller/types.ts";
 import type { CallOptions } from "../../../../kit/calls.ts";
 import { assertOptions } from "../../../../kit/pure/arguments.ts";
+import { clientPoliciesOf } from "../client/policies.ts";
 import type { ClientQueues } from "../client/queues.ts";
 import type { QueueClientRequest } from "../protocol.ts";
 import type { ClientFailedPage, OlderQueueCall } from "./protocol.ts";
@@ -16,10 +17,12 @@ const ADD = "add a task";
 
 /** The methods of a queue that differ when a member executes them. */
 export function queueCalls<T, R>(
-  { session, policies, logger }: ServiceClient<QueueClientRequest>,
+  client: ServiceClient<QueueClientRequest>,
   queues: ClientQueues,
   queue: string,
 ): Partial<QueueClient<T> & QueueControls<R>> {
+  const { session, logger } = client;
+
   function send<Value>(
     call: OlderQueueCall,
     options: CallOptions,
@@ -63,7 +66,7 @@ export function queueCalls<T, R>(
           ...(signal && { signal }),
           repeat,
         });
-      await policies.whenInForce(queue, { signal }, request);
+      await clientPoliciesOf(client).whenInForce(queue, { signal }, request);
       return id;
     },
     async get(id, options = {}) {

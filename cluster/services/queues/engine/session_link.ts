@@ -2,8 +2,7 @@ import { hasFeature } from "../../../coordination/core/features.ts";
 import { memberOf, memberWithSession, type State } from "../../../coordination/core/state.ts";
 import { queueCountersOf } from "../caller/counters.ts";
 import { type Ready, WATCH, type Watch } from "../caller/method.ts";
-import { policiesOf } from "../caller/policies.ts";
-import { sendCommand } from "../caller/send.ts";
+import { declarationOf, sendCommand } from "../caller/send.ts";
 import { HAS_CLAIMED } from "./silent_members.ts";
 import { WatchBatches } from "../worker/watch_batches.ts";
 import type { LeaderLink } from "../worker/worker_host.ts";
@@ -44,7 +43,8 @@ export function sessionLink(context: StoreContext): LeaderLink {
       return { session, id: ++lastClaimId, survives, addr };
     },
     canReportInClaim: (queue) =>
-      hasFeature(context.state, "claimsWithReports") && !policiesOf(context).holdsCalls(queue),
+      hasFeature(context.state, "claimsWithReports") &&
+      declarationOf(context, queue)?.isInForce !== false,
     coverOf(session) {
       if (local.session === session && local.holdsLease) {
         return Math.max(0, local.leaseExpiresMs - clock.now());

@@ -1,0 +1,21 @@
+import type { QueuePolicy } from "../../../coordination/core/state.ts";
+import type { ServiceClient } from "../../../member/client_service.ts";
+import type { Declarations } from "../../../store/caller/declarations.ts";
+import { QUEUE_POLICIES } from "../caller/send.ts";
+import type { QueueClientRequest } from "../protocol.ts";
+
+/** The policies that a client has declared for its queues. */
+export function clientPoliciesOf(
+  client: Pick<ServiceClient<QueueClientRequest>, "components" | "order" | "policies">,
+): Declarations<QueuePolicy> {
+  return client.components.get(
+    QUEUE_POLICIES,
+    () =>
+      client.policies.open<QueuePolicy>(({ name, policy }, ifAbsent) => {
+        // An older member would drop the field silently, but refuses an unknown method.
+        const declare = policy.ordered === false ? "configureUnordered" : "configure";
+        const call = { method: ifAbsent ? "configureIfAbsent" : declare, policy } as const;
+        return { type: "queue", queue: name, call, order: client.order.next() };
+      }),
+  );
+}

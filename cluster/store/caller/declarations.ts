@@ -1,0 +1,130 @@
+/**
+ * The policies that one member or client has declared for its stores or its queues. Calls wait here
+ * until their policy is in force.
+ *
+ * @module
+ */
+import { abortable } from "@std/async";
+import { ClusterError } from "../../coordination/errors.ts";
+import type { ComponentKey } from "../../coordination/components.ts";
+import type { StorePolicyOptions } from "./arguments.ts";
+
+/** A store's policy as the user has given it. */
+export type DeclaredPolicy = {
+  readonly [Name in keyof StorePolicyOptions]?: StorePolicyOptions[Name] | undefined;
+};
+
+/** The declarations of a member's or client's stores. */
+export const STORE_POLICIES: ComponentKey<Declarations<DeclaredPolicy>> = {
+  name: "store policies",
+};
+
+/** What differs between members and clients, and between stores and queues. */
+export interface PolicyHost<Policy> {
+  /**
+   * Commits a declaration's current policy.
+   *
+   * @param previous The unfinished commit of the policy that this one replaces. It never rejects.
+   */
+  commit(declaration: Declaration<Policy>, previous: Promise<void> | undefined): Promise<void>;
+  /** Whether calls wait for a commit. They do not while the protocol level may delay it without end. */
+  holdsCalls(): boolean;
+}
+
+/** Sends a call that has waited, or rejects it with the error. */
+type Resume = (error?: unknown) => void;
+
+/** The policy that this process has last declared under one name. */
+export class Declaration<Policy = unknown> {
+  readonly name: string;
+  policy: Policy;
+  /** The calls that wait for the policy, in call order. */
+  readonly waiting: Map<object, Resume> = new Map();
+  isInForce: boolean = false;
+  readonly #host: PolicyHost<Policy>;
+  #commit: Promise<void> | undefined;
+
+  constructor(host: PolicyHost<Policy>, name: string, policy: Policy) {
+    this.#host = host;
+    this.name = name;
+    this.policy = policy;
+  }
+
+  /** Commits a policy, even if it equals the last. */
+  replace(policy: Policy): void {
+    this.policy = policy;
+    this.#start();
+  }
+
+  /** Repeats a commit that has failed. */
+  retry(): void {
+    if (!this.isInForce && this.#commit === undefined) this.#start();
+  }
+
+  /** Returns whether a call must wait. If so, `resume` is called when the commit has ended. */
+  holds(call: object, resume: Resume): boolean {
+    if (this.isInForce || !this.#host.holdsCalls()) return false;
+    this.waiting.set(call, resume);
+    this.retry();
+    return true;
+  }
+
+  #start(): void {
+    const settle = (error?: unknown): void => {
+      if (this.#commit !== commit) return;
+      this.#commit = undefined;
+      this.isInForce = error === undefined;
+      const waiting = [...this.waiting.values()];
+      this.waiting.clear();
+      for (const resume of waiting) resume(error);
+    };
+    this.isInForce = false;
+    const commit: Promise<void> = this.#host.commit(this, this.#commit).then(
+      () => settle(),
+      settle,
+    );
+    this.#commit = commit;
+  }
+}
+
+/** The declarations of one kind, by name. `policy_handle.ts` bounds their number. */
+export class Declarations<Policy> {
+  readonly all: Map<string, Declaration<Policy>> = new Map();
+  readonly #host: PolicyHost<Policy>;
+
+  constructor(host: PolicyHost<Policy>) {
+    this.#host = host;
+  }
+
+  /** A process commits each policy once, so that processes with different code do not overwrite each other with every request. */
+  declare(name: string, policy: Policy): void {
+    const known = this.all.get(name);
+    if (JSON.stringify(known?.policy) === JSON.stringify(policy)) return known!.retry();
+    const declaration = known ?? new Declaration(this.#host, name, policy);
+    this.all.set(name, declaration);
+    declaration.replace(policy);
+  }
+
+  /** Makes a request that is no operation, once the name's policy is in force. Rejects if that fails. */
+  whenInForce<T>(
+    name: string,
+    { signal }: { readonly signal?: AbortSignal | undefined },
+    send: () => Promise<T>,
+  ): Promise<T> {
+    const { promise, resolve, reject } = Promise.withResolvers<T>();
+    const resume: Resume = (error) => {
+      if (error !== undefined) reject(failedPolicy(error, "not-done"));
+      else if (!signal?.aborted) resolve((async () => await send())());
+    };
+    if (!this.all.get(name)?.holds(promise, resume)) return send();
+    promise.catch(() => {}); // after an abort
+    return signal ? abortable(promise, signal) : promise;
+  }
+}
+
+/** The error of a call whose policy was not committed. Its outcome is the call's, whatever became of the policy. */
+export function failedPolicy(cause: unknown, outcome: ClusterError["outcome"]): unknown {
+  if (!(cause instanceof ClusterError) || cause.outcome === outcome) return cause;
+  const message = `Cannot make the call as the commit of its policy has failed. ${cause.message}`;
+  return new ClusterError(cause.reason, message, { cause, outcome });
+}
