@@ -79,10 +79,12 @@ export class Shutdown {
     this.#progress = "working";
     return this.#withDeadline(signal, async (wait, limit) => {
       const waitWithQuorum: Wait = (holds) => wait(() => strategy.hasQuorum && holds());
+      let hasHandedOff = false;
       if (strategy.session !== 0) {
         const durability = strategy.checkState &&
           await awaitWriteBack(runtime, clock.now() + drainTimeoutMs / 2, limit);
         await this.#handOff(permanent, wait);
+        hasHandedOff = !limit.aborted;
         await this.#finishWork(wait, workDeadlineMs);
         if (durability !== undefined) {
           await this.#finishWriteBack(durability, workDeadlineMs, limit);
@@ -96,11 +98,8 @@ export class Shutdown {
       }
       if (runtime.failure !== undefined) return;
       if (limit.aborted && !signal?.aborted) {
-        logger.warn(
-          `closed after drainTimeoutMs (${drainTimeoutMs / 1_000} s): ${
-            describeUnfinished(runtime)
-          }`,
-        );
+        const cause = (hasHandedOff && describeWork(runtime)) || describeHandoff(runtime);
+        logger.warn(`closed after drainTimeoutMs (${drainTimeoutMs / 1_000} s): ${cause}`);
       }
       const drained = [...runtime.drains].map(async (drain) => await drain(limit));
       await abortable(Promise.allSettled(drained), limit).catch(() => {});
@@ -273,7 +272,14 @@ async function stopLeading(runtime: MemberRuntime, permanent: boolean, wait: Wai
   await wait(leads);
 }
 
-function describeUnfinished({ state, strategy: { member } }: MemberRuntime): string {
+function describeWork({ shutdown, leaderships }: MemberRuntime): string | undefined {
+  if (shutdown.isRunning("callbacks") || leaderships.isRunning("application")) {
+    return "a job, task, singleton or hook had not ended";
+  }
+  return shutdown.isRunning("lastLocks") ? "a lock had not been released" : undefined;
+}
+
+function describeHandoff({ state, strategy: { member } }: MemberRuntime): string {
   const { length } = state.partitions.filter(({ hasData, inSync }) =>
     hasData === true && inSync.length === 1 && inSync[0]!.member === member
   );

@@ -89,6 +89,7 @@ describe("acquire()", SLOW, () => {
       // Leaving takes a few round trips after the drain.
       assertLessOrEqual(endMs - startMs, (client ? 2_000 : 4_000) + 100);
       assertEquals(members.namesLogged(UNRELEASED).toSorted(), ["x", "y"]);
+      if (!client) assertEquals(members.namesLogged("a lock had not been released").length, 1);
       assert(locks.every(({ signal }) => signal.aborted));
       await assertRejects(() => acquire(holder, "z"), StoppedError);
       if (other !== undefined) await members.finish(acquire(other, "x"));

@@ -52,6 +52,7 @@ describe("user code in jobs, locks and elect()", () => {
     assert(signals.every(({ aborted }) => aborted));
     await members.world.advance(30_000);
     assertEquals(members.namesLogged("lock was lost"), ["lock"]);
+    assertEquals(members.namesLogged("a job, task, singleton or hook had not ended").length, 1);
     assertEquals(members.namesLogged("a job failed"), []);
   });
 

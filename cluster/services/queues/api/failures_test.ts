@@ -209,7 +209,9 @@ describe("closing", () => {
     "a member finishes short tasks, and returns the others without counting their attempts",
     memberOnly("leases"),
     async () => {
-      const { members: [a, b, c], world } = await clusterOf("abc", { drainTimeoutMs: 10_000 });
+      const { members: [a, b, c], world, warnings } = await clusterOf("abc", {
+        drainTimeoutMs: 10_000,
+      });
       queue(b, "q").work(async ({ data }) => {
         await elapse(b, data === "long" ? 60_000 : 2_000);
         if (data === "refused") throw new Error("The database pool has ended");
@@ -223,6 +225,7 @@ describe("closing", () => {
       await b.close();
       await world.advance(100);
       assertEquals([seen, await queue(a, "q").stats()], [[["refused", 1], ["long", 1]], EMPTY]);
+      assertEquals(warnings.filter((line) => line.includes("outlasted the shutdown")).length, 1);
     },
   );
 

@@ -46,12 +46,20 @@ function drainOnShutdown(context: StoreContext, workers: Workers): void {
   let isDraining = false;
   let cancelRelease: (() => void) | undefined;
   const isRunning = () => isDraining;
+  const release = () => {
+    const queues = workers.releaseAll();
+    if (queues.length === 0) return;
+    context.logger.warn(
+      "returned running tasks to their queues, as they outlasted the shutdown: shorten them, or raise 'drainTimeoutMs'",
+      { queues },
+    );
+  };
   context.shutdownListeners.add((drainTimeoutMs) => {
     isDraining = true;
     drained = workers.drain().then(() => isDraining = false);
     const dueMs = clock.now() + drainTimeoutMs - Math.min(local.leaseMs, drainTimeoutMs / 2);
     const stop = () => {
-      cancelRelease = clock.setTimer(Math.max(0, dueMs - clock.now()), () => workers.releaseAll());
+      cancelRelease = clock.setTimer(Math.max(0, dueMs - clock.now()), release);
     };
     shutdown.add("standby", { stop, isRunning });
   });

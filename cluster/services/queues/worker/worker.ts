@@ -86,6 +86,10 @@ export class TaskWorker {
     host.link.open?.(this.#closing.signal, this.update);
   }
 
+  get queue(): string {
+    return this.#settings.queue;
+  }
+
   /** The attempts whose handlers have not ended. */
   get running(): Iterable<Attempt> {
     return this.#running.keys();

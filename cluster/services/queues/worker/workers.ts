@@ -66,9 +66,14 @@ export class Workers {
     return Promise.all(this.all.values().map((worker) => worker.drain()));
   }
 
-  /** Aborts all running tasks, and returns them to their queues. */
-  releaseAll(): void {
-    for (const worker of this.all.values()) worker.release(new StoppedError("finish a task"));
+  /** Aborts all running tasks, and returns them to their queues. @returns The names of those queues. */
+  releaseAll(): readonly string[] {
+    const queues = new Set<string>();
+    for (const worker of this.all.values()) {
+      if ([...worker.running].length > 0) queues.add(worker.queue);
+      worker.release(new StoppedError("finish a task"));
+    }
+    return [...queues];
   }
 
   /** Ends all workers and their retries, once nothing more can be sent. */
