@@ -414,7 +414,7 @@ const PROGRAMS = [
     },
   },
   {
-    page: "docs/reference/kubernetes.md",
+    page: "docs/operating/kubernetes.md",
     name: "a pod is probed without a certificate beside mutual TLS, and leaves on SIGTERM",
     blocks: ["POD_NAME"],
     test: (code) =>

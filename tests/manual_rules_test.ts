@@ -94,6 +94,19 @@ describe("the manual's pages", needs("read"), () => {
     }
   });
 
+  it("quote only messages that exist, in the page on troubleshooting", () => {
+    const sources = ["cluster", "cli", "dashboard", "transport"].flatMap((folder) =>
+      readdirSync(root + folder, { recursive: true }).map((file) => `${folder}/${file}`)
+    ).filter((file) => /(?<!_test)\.ts$/.test(file)).map(text).join("");
+    const quotes = text("docs/troubleshooting.md").replaceAll(/\s+/g, " ").match(/`[^`]*`/g)
+      .map((quote) => quote.slice(1, -1)).filter((quote) => quote.split(" ").length > 2);
+    assert(quotes.length > 15);
+    assertEquals(
+      quotes.flatMap((quote) => quote.split(" … ")).filter((part) => !sources.includes(part)),
+      [],
+    );
+  });
+
   it("cite no issue numbers", () => {
     assertEquals(
       matches(/\bissues? #?\d+|\/(issues|pull)\/\d+|(\/[\w.-]+|[ (])#\d+(?![\w-])/gi),
