@@ -13,11 +13,11 @@ import type { ComponentKey } from "../../../coordination/components.ts";
 
 const ADD_BATCHES: ComponentKey<AddBatches> = { name: "add batches" };
 
-/** The budget is checked once for a batch, so it must be small. */
+/** A batch must be small, since its leader checks the memory budget only once for all its tasks. */
 const MAX_BATCH_LENGTH = 16 * 1024;
 const MAX_BATCH_TASKS = 64;
 
-/** For each task of a batch, or `null` if all were added. */
+/** The refusal or `null` for each task of a batch. The whole is `null` if all were added. */
 type Refusals = readonly (AddRefusal | null)[] | null;
 
 interface Batch {
@@ -29,7 +29,7 @@ interface Batch {
   length: number;
 }
 
-/** The member's one instance. */
+/** Returns the one instance of a member or client, which is created on first use. */
 export function addBatchesOf(context: RequestContext): AddBatches {
   return context.components.get(ADD_BATCHES, () => new AddBatches(context));
 }
@@ -43,7 +43,10 @@ export class AddBatches {
     this.#context = context;
   }
 
-  /** Resolves once the task is committed or refused. Needs protocol level 3. */
+  /**
+   * Adds a task as part of a batch, and resolves once it is committed or refused. Batches need
+   * protocol level 3.
+   */
   add(partition: number, add: Add, stats: CallStats, key?: string): Promise<AddRefusal | null> {
     if (this.#open !== undefined && !fits(this.#open, partition, add, key)) this.flush();
     if (this.#open === undefined) {
@@ -55,7 +58,7 @@ export class AddBatches {
     return this.#open.outcome.promise.then((refusals) => refusals?.[index] ?? null);
   }
 
-  /** The same in a command of its own, for a task with an id or a signal. */
+  /** Adds a task in a command of its own, as one with a chosen id or a signal needs. */
   async addAlone(partition: number, add: Add, settings: CallSettings): Promise<AddRefusal | null> {
     this.flush();
     return JSON.parse(await sendCommand(this.#context, partition, add, settings) ?? "null");

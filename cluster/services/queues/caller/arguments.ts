@@ -31,7 +31,9 @@ export const ADD_OPTIONS: readonly string[] = [
   "signal",
 ];
 
-/** For a queue's name, an id and a key. */
+/**
+ * Checks a queue's name, an id or a key. NUL is refused, since it separates them in storage keys.
+ */
 export function assertName(action: string, what: string, name: unknown): void {
   if (
     typeof name === "string" && name !== "" && name.length <= MAX_NAME_LENGTH &&
@@ -42,7 +44,7 @@ export function assertName(action: string, what: string, name: unknown): void {
   throw new TypeError(misuse(action, rule, shown(name)));
 }
 
-/** Returns whole milliseconds. */
+/** Checks a duration, and rounds it up to whole milliseconds. */
 export function checkedDurationMs(action: string, name: string, ms: unknown): number {
   if (typeof ms === "number" && ms >= 0 && ms <= MAX_DURATION_MS) return Math.ceil(ms);
   const rule = `'${name}' must be a number of milliseconds from 0 to a hundred years`;
@@ -72,7 +74,12 @@ export function taskSettingsOf(options: AddOptions): TaskSettings {
   };
 }
 
-/** `undefined`: the options name nothing, so the policy stays as it is. @throws {TypeError | RangeError} With the cause. */
+/**
+ * Converts a queue's options to its policy, leaving out the defaults. It returns `undefined` if the
+ * options name nothing, in which case the queue keeps its policy.
+ *
+ * @throws {TypeError | RangeError} When an option is invalid.
+ */
 export function policyOf(options: QueueOptions = {}): QueuePolicy | undefined {
   assertOptions(USE, options, ["perKey", "keepResultMs", "keepFailedMs", "maxBytes"]);
   if (Object.values(options).every((value) => value === undefined)) return undefined;

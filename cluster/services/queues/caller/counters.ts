@@ -1,5 +1,5 @@
 /**
- * What a member's calls and workers have done with each queue.
+ * The counters behind the metrics of a member's adds and workers, for each queue.
  *
  * @module
  */
@@ -14,19 +14,21 @@ const BOUNDS_MS = /* @__PURE__ */ roundBoundsMs(1, 300_000);
 /** The counters of one queue. */
 export class QueueCounters {
   readonly adds: CallStats = new CallStats();
-  /** How long attempts took, whatever their outcome. */
+  /** The durations of attempts, whatever their outcome. */
   readonly durations: Durations = new Durations(BOUNDS_MS);
-  /** Attempts, by outcome. */
+  /** The number of attempts with each outcome. */
   readonly attempts: Record<"done" | "failed" | "released", number> = {
     done: 0,
     failed: 0,
     released: 0,
   };
-  /** The workers that take tasks now. */
+  /**
+   * The number of open workers, including those of clients whose heartbeats this member receives.
+   */
   workers: number = 0;
 }
 
-/** The member's one instance. */
+/** Returns the counters of a member or client, which are created on first use. */
 export function queueCountersOf(
   context: Pick<MemberContext, "components">,
 ): NamedCounters<QueueCounters> {

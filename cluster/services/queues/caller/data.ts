@@ -37,7 +37,10 @@ export function encodeData(value: unknown, logger?: Logger, queue?: string): str
   );
 }
 
-/** Never throws, since the task has succeeded: a value that cannot be encoded is replaced by the cause. */
+/**
+ * Encodes a handler's result. It never throws, since the task has succeeded and must not run again:
+ * a value that cannot be encoded is replaced by the cause.
+ */
 export function encodeResult(value: unknown, logger: Logger): string {
   try {
     return encodeData(value, logger);

@@ -1,5 +1,6 @@
 /**
- * The engine's side of a queue's handle. Arguments are valid, and data is encoded.
+ * The engine's side of a queue's handle. The handle has already checked the arguments and encoded
+ * the data.
  *
  * @module
  */
@@ -44,7 +45,11 @@ export class QueueOperations {
     this.#context = context;
   }
 
-  /** Resolves to the id. @param isGenerated Whether no other task can have that id. */
+  /**
+   * Adds a task, and resolves to its id.
+   *
+   * @param isGenerated Whether the id was generated, so that no other task can have it.
+   */
   async add(
     partition: number,
     command: Add,
@@ -137,7 +142,7 @@ export class QueueEndpoint extends QueueOperations {
   async isPaused(queue: string, { signal }: Settings): Promise<boolean> {
     const context = this.#context;
     this.afterAdds();
-    // After a commit, this member's state is current.
+    // This member's state may be behind. Once a command of its own has committed, it is current.
     await context.propose({ type: "advance", past: 0 }, signal);
     return policiesOf(context).recordOf(queue)?.paused === true;
   }

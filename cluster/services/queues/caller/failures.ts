@@ -9,10 +9,14 @@ import { decodeValue } from "../../../store/values.ts";
 import { MAX_DETAILS_LENGTH, MAX_ERROR_LENGTH } from "../core/commands.ts";
 import type { TaskFailure } from "./types.ts";
 
-/** Each message and stack is cut to the first of these at which the whole fits. */
+/**
+ * Messages and stacks are cut to the first of these lengths at which the details fit their limit.
+ */
 const PART_LENGTHS = [4_096, 1_024, 256, 32];
 
-/** A summary and, if the value can be read, its details. Never throws. */
+/**
+ * Encodes a thrown value as a summary and, if the value can be read, its details. It never throws.
+ */
 export function encodeFailure(thrown: unknown): [error: string, details?: string] {
   const cut = (text: string) => text.slice(0, MAX_ERROR_LENGTH).toWellFormed();
   try {
@@ -29,26 +33,29 @@ export function encodeFailure(thrown: unknown): [error: string, details?: string
   return [cut(wordOf(thrown))];
 }
 
-/** An object without a message is described by its fields. */
+/** Gives a thrown object that has no message one that lists its fields. */
 function withMessage(details: ErrorDetails): ErrorDetails {
   if (details.summary[1] !== "[object Object]") return details;
   const fields = details.fields.map(([name, value]) => `${JSON.stringify(name)}:${value}`);
   return { ...details, summary: details.summary.with(1, `{${fields.join()}}`) };
 }
 
-/** A kept failure as frozen, plain data. */
+/** Decodes a stored failure as frozen, plain data. */
 export function failureOf(error: string, details: string | undefined): TaskFailure {
   return decode(error, details, plainOf);
 }
 
-/** A kept failure as an error to throw. */
+/** Decodes a stored failure as an error to throw. */
 export function thrownOf(error: string, details: string | undefined): Error {
   const thrown = decode(error, details, errorOf);
   // The handler ran, so the task as a whole is never `not-done`.
   return thrown.name === "ClusterError" ? Object.assign(thrown, { outcome: "unknown" }) : thrown;
 }
 
-/** Without readable details, as after a crash or from an earlier release, the summary is all there is. */
+/**
+ * Decodes a failure's details. After a crash, or from an earlier release, there are none, and the
+ * name and message are then taken from the summary.
+ */
 function decode<T>(
   error: string,
   details: string | undefined,

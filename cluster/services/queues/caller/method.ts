@@ -10,47 +10,61 @@ import type { HostingService } from "../../../member/procedures/procedure_host.t
 import type { NamedCounters } from "../../../../kit/pure/named_counters.ts";
 import type { QueueCounters } from "./counters.ts";
 
-/** The member's {@link QueueLeader}. */
+/** The key of the member's {@link QueueLeader}. */
 export const QUEUE_SERVICE: ComponentKey<QueueLeader> = { name: "queues" };
-/** The member's `queueCountersOf`, for readers that must not load it. */
+/** The key of the member's counters, for readers that must not load `counters.ts`. */
 export const COUNTERS_SERVICE: ComponentKey<NamedCounters<QueueCounters>> = {
   name: "queue counters",
 };
 
-/** Asks which partitions have had tasks to claim since the response with this `version`. */
+/**
+ * A worker's long poll at one member. It asks which of that member's partitions have got ready
+ * tasks since the response with this `version`.
+ */
 export interface Watch {
   readonly queue: string;
-  /** Of the receiver. Its next process counts versions from 0 again. */
+  /**
+   * The session of the receiving member. A version is valid only with it, since the member's next
+   * process counts from 0 again.
+   */
   readonly session: number;
   readonly version: number;
   /** Further queues to watch. Releases up to 0.4.0 ignore them. */
   readonly others?: readonly (readonly [queue: string, version: number])[] | undefined;
 }
 
-/** Limits the queues of one {@link Watch}, all of which are sent again when one has tasks. */
+/**
+ * One {@link Watch} names at most this many queues, since all are sent again when one has tasks.
+ */
 export const MAX_BATCHED_WATCHES = 128;
 
 /** The response to a {@link Watch}. */
 export interface Ready {
   readonly version: number;
   readonly partitions: readonly (readonly [partition: number, backlog: Backlog])[];
-  /** Present only if the request's `others` were watched. Lists those with tasks, by their position. */
+  /**
+   * The request's `others` that have ready tasks, by their position. It is absent if the leader has
+   * ignored `others`, as earlier releases do.
+   */
   readonly others?: readonly (readonly [position: number, partitions: Ready["partitions"]])[];
 }
 
-/** From a worker to a member that leads. The response waits for a task, at most for a lease. `null`: retry later. */
+/**
+ * A worker sends this to each member that leads partitions. The response waits for a ready task, at
+ * most for one lease period. `null` tells the worker to retry later.
+ */
 export const WATCH: Method<Watch, Ready | null> = jsonMethod("queue.watch", "control");
 
 /** The tasks of one queue in the partitions that a member leads. */
 export interface LedQueue extends TaskCounts {
   readonly name: string;
-  /** Of names and data, without replicas. */
+  /** The size of the tasks' names and data, without their replicas. */
   readonly bytes: number;
   /** The wall time since which the oldest task could be claimed. */
   readonly readySinceMs: number | undefined;
 }
 
-/** The side of queues that leaders run. */
+/** The part of a member that serves the queues of the partitions that it leads. */
 export interface QueueLeader extends HostingService {
   readonly queues: readonly LedQueue[];
   /** The time and stack trace, without messages, of a queue's latest failed task in the partitions that this member leads. */

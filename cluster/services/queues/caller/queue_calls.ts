@@ -47,7 +47,10 @@ export function queuePolicyHandleOf(
   return policyHandleOf(host, QUEUES, queue, policyOf(options));
 }
 
-/** The member, if it can serve a call that needs a protocol level. */
+/**
+ * Returns the member or client, and throws unless it has started, has the feature and is not being
+ * restored.
+ */
 export function servingContext(
   host: Host,
   action: string,
@@ -85,7 +88,10 @@ export function awaitOutcome(
   return delivered(host, context, outcome, options.signal);
 }
 
-/** Reads a task. Without a key, it searches all partitions unless a task without one has the id. */
+/**
+ * Reads a task. If no key is given, it first looks for a task without a key, and then searches all
+ * partitions for the id.
+ */
 export async function findTask(
   host: Host,
   queue: string,

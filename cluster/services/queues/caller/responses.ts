@@ -75,7 +75,11 @@ export function taskInfoOf<T>(task: FoundTask | undefined): TaskInfo<T> | undefi
   });
 }
 
-/** The value of a task that has ended. @throws Its last error, or a `ClusterError` if there is no result. */
+/**
+ * Returns the result of a task that has ended.
+ *
+ * @throws The task's last error, or a `ClusterError` if there is no result.
+ */
 export function resultOf(outcome: TaskOutcome, queue: string, id: string): unknown {
   const missing = (reason: string, cause: string) =>
     new ClusterError(reason, `Cannot get the result of task ${shown(id)} as ${cause}`);

@@ -27,7 +27,10 @@ export interface TaskAddress {
   readonly name: string;
 }
 
-/** Responds when the task is gone or has failed for good, at most after a lease. `false`: retry later. */
+/**
+ * A long poll at a task's leader. It responds once the task is gone or has failed permanently, and
+ * after one lease period at the latest. `false` tells the caller to pause before it retries.
+ */
 export const ENDED: Method<TaskAddress, boolean> = jsonMethod("queue.ended", "control");
 
 /** Reads until the task has ended or `maxWaitMs` has passed. Without that limit, it waits through outages. */
@@ -67,11 +70,13 @@ interface Waiters {
   readonly responses: Set<() => void>;
 }
 
-/** The leader's side of {@link ENDED}. */
+/** Holds the long polls of {@link ENDED} at a leader. */
 export class ResultWaiters {
   readonly #timeouts: Timeouts;
   readonly #timeoutMs: number;
-  /** By the key of the task's state, which every end of a task writes. */
+  /**
+   * The polls by the storage key of their task's state, since every end of a task writes that key.
+   */
   readonly #waiters = new Map<string, Waiters>();
   #size = 0;
 
@@ -99,12 +104,16 @@ export class ResultWaiters {
     });
   }
 
-  /** Call with the writes of each command. */
+  /**
+   * Responds to the polls whose tasks a command has ended. Call it with the writes of each command.
+   */
   written(writes: readonly Write[]): void {
     if (this.#size > 0) { for (const [key] of writes) this.#check(key); }
   }
 
-  /** Call when a leadership has ended. */
+  /**
+   * Checks all polls. Call it when a leadership has ended, so that they move to the next leader.
+   */
   checkAll(): void {
     for (const key of this.#waiters.keys()) this.#check(key);
   }

@@ -28,7 +28,10 @@ import { leaderFailedError } from "./responses.ts";
 export const QUEUE_POLICIES: ComponentKey<Declarations<QueuePolicy>> = { name: "queue policies" };
 
 const NO_SETTINGS: CallSettings = {};
-/** The commands that wait for a declared policy. Those of running tasks must not. */
+/**
+ * These commands wait until a policy that this process has declared is in force. Reports and
+ * renewals must not wait, since their tasks are already running.
+ */
 const FOLLOW_POLICY: ReadonlySet<string> = new Set(["add", "addBatch", "claim", "retry", "remove"]);
 const resultOf = (served: Served): string | null => (served as Done).result ?? null;
 
@@ -83,7 +86,7 @@ export async function sendQuery<T>(
   return result === null ? undefined : JSON.parse(result);
 }
 
-/** A page of a partition's failed tasks, from cursor 0 on. */
+/** Reads a page of a partition's failed tasks. The first page has the cursor 0. */
 export async function failedPage(
   context: RequestContext,
   queue: string,

@@ -4,8 +4,9 @@ const MAX_BATCH = 64;
 const MAX_BATCH_MS = 250;
 
 /**
- * Generates the ids of a member's tasks, as `member-batch.number`. Those that follow each other closely
- * are a batch, and `placementOf` gives it one partition: they share appends, claims and reports.
+ * Generates the ids of tasks, as `prefix-batch.number` with a random prefix for each member or
+ * client. Ids that follow each other closely have the same batch, which `placementOf` puts into one
+ * partition. Their tasks can then share appends, claim requests and reports.
  */
 export class TaskIds {
   readonly #context: Caller;

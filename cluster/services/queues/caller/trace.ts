@@ -5,7 +5,10 @@
  */
 import type { TaskFailure } from "./types.ts";
 
-/** The stack of a failure and, indented, those of its causes and inner errors. Plain fields are left out. */
+/**
+ * Formats the stack of a failure and, indented, those of its causes and inner errors. Plain fields
+ * are left out.
+ */
 export function traceOf(
   failure: TaskFailure,
   format: (one: TaskFailure) => string = withMessage,
@@ -20,7 +23,10 @@ export function traceOf(
   return lines.join("\n");
 }
 
-/** Only the type of an error and its frames, for readers without the secret: a message may quote the task's data. */
+/**
+ * Formats only an error's type and stack frames. This is for readers without the secret, since a
+ * message may quote the task's data.
+ */
 export function withoutMessage({ name, message, stack }: TaskFailure): string {
   const lines = typeof stack === "string" ? stack.replace(`: ${message}`, "").split("\n") : [];
   const type = /^\w*(Error|Exception)$/.test(name) ? name : "Error";

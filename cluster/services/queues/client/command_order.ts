@@ -3,21 +3,30 @@ import type { ClusterError } from "../../../coordination/errors.ts";
 import type { WorkerCommand } from "../worker/worker_host.ts";
 
 /**
- * Numbers the commands of a client's workers, for the leaders' deduplication. A claim whose outcome is
- * unknown keeps its number until its `cancel` has used that up.
+ * Numbers the commands of a client's workers, so that a leader executes each at most once. If a
+ * claim request's outcome is unknown, its `cancel` gets the same number. A copy of the request that
+ * arrives after the cancel is then a duplicate, and claims nothing.
  */
 export class CommandOrder {
   readonly #sender: string;
-  /** The numbers that leaders must still accept, lowest first, by partition and then by claim or number. */
+  /**
+   * The sequence numbers that leaders must still accept, for each partition and lowest first. The
+   * key of a claim or cancel is its session and id, and that of any other command is its number.
+   */
   readonly #open = new Map<number, Map<string | number, number>>();
   #lastSequence = 0;
 
   constructor(clientId: string) {
-    // The client's operations have numbers of their own in the same tables.
+    // The client's store operations are numbered separately, so the workers need another sender
+    // name.
     this.#sender = `${clientId} workers`;
   }
 
-  /** @param send Gets the command's order, and the lowest number that is open in its partition. */
+  /**
+   * Sends a command under its sequence number.
+   *
+   * @param send Gets the command's order, and the lowest number that is open in its partition.
+   */
   async run<T>(
     partition: number,
     command: WorkerCommand,

@@ -1,5 +1,6 @@
 /**
- * The heartbeats of a client's workers, which count them in a member's metrics and fetch the leaders.
+ * The heartbeats of a client's workers. They let a member count the workers in its metrics, and
+ * their responses name the leaders to watch. They renew no claim.
  *
  * @module
  */
@@ -21,13 +22,17 @@ export interface HeartbeatsOptions {
 /** A worker that sends heartbeats. */
 export interface HeartbeatSource {
   readonly identity: WorkerIdentity;
-  /** Ends its heartbeats. */
+  /** The worker's heartbeats end when this aborts. */
   readonly signal: AbortSignal;
-  /** Gets the same array for as long as the leaders are the same. */
+  /**
+   * Receives the sessions of the leaders. It is the same array for as long as they are unchanged.
+   */
   readonly received: (leaders: readonly number[]) => void;
 }
 
-/** After a worker's first heartbeat, it shares one request a second with the others. */
+/**
+ * Sends each worker's first heartbeat alone, and after that one request a second for all workers.
+ */
 export class Heartbeats {
   readonly #options: HeartbeatsOptions;
   readonly #throttle = new LogThrottle(LOG_INTERVAL_MS);
@@ -69,7 +74,10 @@ export class Heartbeats {
     }
   }
 
-  /** A member of release 0.4.0 or earlier rejects this request. */
+  /**
+   * Sends one heartbeat for all workers, and returns whether that worked. A member of release 0.4.0
+   * or earlier rejects it, so the caller falls back to one for each.
+   */
   async #sendTogether(): Promise<boolean> {
     try {
       const workers = [...this.#workers].map(({ identity }) => identity);

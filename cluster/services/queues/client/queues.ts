@@ -14,7 +14,10 @@ import type { QueueCallRequest, QueueClientRequest } from "../protocol.ts";
 
 const RETRY_MS = 250;
 
-/** The remote endpoint of queues. A member executes the calls that need the control plane or a long poll. */
+/**
+ * A client's endpoint for queues. It sends adds and queries as operations of the store, and lets a
+ * member execute the calls that need the control plane or a long poll.
+ */
 export class ClientQueues extends QueueOperations {
   readonly #caller: ServiceClient<QueueClientRequest>;
 

@@ -1,9 +1,11 @@
 /**
- * A worker's side of the leases on claims: it decides when to renew, and when to abort.
+ * The worker's side of the leases on claims. It decides when to renew a claim, and when to abort
+ * its attempt because a leader may give the task to another worker.
  *
- * A member's session covers its claims. Without that lease it renews the claims themselves, as a
- * client always does. At protocol level 3 a leader may take a closed connection for an exit, so there
- * a member whose lease lapses aborts at once, or after a grace period if it was blocked.
+ * While a member holds the lease on its session, that covers all its claims and nothing is renewed.
+ * Without this cover the member renews each claim, as a client always does. At protocol level 3 a
+ * leader may mistake a closed connection for an exit. A member that loses its cover at that level
+ * therefore aborts at once, unless its event loop was blocked, which earns it a grace period.
  *
  * @module
  */
@@ -12,22 +14,32 @@ import { type Timing, timingOf, usableMs } from "../../../coordination/core/timi
 
 const RENEWALS_PER_LEASE = 10;
 
-/** What a claim survives once no session covers it. For a member these are protocol levels 2, 3 and 4. */
+/**
+ * What a claim survives once no session covers it: nothing, a blocked event loop, or also a network
+ * outage. For a member's claims these apply at protocol levels 2, 3 and 4. A client's claims always
+ * survive outages.
+ */
 export type Survival = "nothing" | "blocking" | "outages";
 
-/** The lease on the tasks of one claim request. Times are those of a `LeaseTime`. */
+/**
+ * The lease that all tasks of one claim request share. Its times are those of a `LeaseTime`, so
+ * they include a suspend of the machine.
+ */
 export interface ClaimLease {
   readonly session: number;
   readonly survives: Survival;
-  /** How long leaders wait for a silent worker. */
+  /** Leaders wait this long for a silent worker before they abandon its claims. */
   readonly lengthMs: number;
-  /** No leader counts the lease from earlier than this. */
+  /** The earliest time from which a leader may count the lease. The worker counts from here. */
   startMs: number;
-  /** When the last successful renewal was sent. */
+  /** The time at which the last successful renewal was sent. */
   renewedMs: number;
 }
 
-/** The remaining time of a session's lease in ms, which is 0 without one; `exited` once its end is announced. */
+/**
+ * The time in ms for which a session still covers its claims. It is 0 if the session has no lease,
+ * and `exited` once the process has announced its exit, after which leaders take its tasks at once.
+ */
 export type SessionCover = number | "exited";
 
 /** Tracks when a worker's claims must be renewed, and when they run out. */
@@ -39,7 +51,7 @@ export class ClaimLeases {
   readonly #isClient: boolean;
   #resumedMs = -Infinity;
 
-  /** @param sessionLeaseMs `Infinity` for a client. */
+  /** @param sessionLeaseMs The lease on a member's session. It is `Infinity` for a client. */
   constructor(stalledAfterMs: number, sessionLeaseMs: number) {
     assert(stalledAfterMs > 0 && sessionLeaseMs > 0, "leases have a length");
     this.#timing = timingOf(sessionLeaseMs);
@@ -49,22 +61,26 @@ export class ClaimLeases {
     this.renewalIntervalMs = Math.min(this.#marginMs, sessionLeaseMs);
   }
 
-  /** Call when the claim request is sent. */
+  /** Starts a lease. Call it when the claim request is sent, since no leader can start earlier. */
   open(session: number, survives: Survival, nowMs: number): ClaimLease {
-    // An outage may begin just before a renewal is due.
+    // An outage may begin just before a renewal is due, so the lease is longer by one interval.
     const lengthMs = this.#stalledAfterMs + (survives === "outages" ? this.#marginMs : 0);
     const renewedMs = this.#isClient ? nowMs : -Infinity;
     return { session, survives, lengthMs, startMs: nowMs, renewedMs };
   }
 
+  /** Notes a timer that has fired so late that the event loop must have been blocked. */
   timerFired(dueMs: number, nowMs: number): void {
     if (nowMs - dueMs >= this.#timing.stallMs) this.#resumedMs = nowMs;
   }
 
   /**
-   * Whether a claimed task may start: its lease must leave time for a renewal.
+   * Whether a claimed task may start. On a member its session must still cover it, and on a client
+   * half of its lease must remain, which leaves time for a renewal.
    *
-   * @param blockedMs The time that earlier handlers of the same claim took to start. Their reports wait too.
+   * @param blockedMs The time that earlier handlers of the same claim request took to start. If
+   * they have blocked the event loop for a renewal interval, no further one starts, since it would
+   * delay their reports too.
    */
   admit(lease: ClaimLease, cover: SessionCover, nowMs: number, blockedMs: number): boolean {
     if (blockedMs >= this.renewalIntervalMs) return false;
@@ -72,10 +88,10 @@ export class ClaimLeases {
     return this.#isClient ? remainingMs > lease.lengthMs / 2 : cover !== 0 && remainingMs > 0;
   }
 
-  /** @returns For how many more ms the tasks may run. At 0 or less they must abort. */
+  /** Returns for how many more ms the lease's tasks may run. At 0 or less they must abort. */
   check(lease: ClaimLease, cover: SessionCover, nowMs: number): number {
     if (cover === "exited") return 0;
-    // A session can end before its lease would have.
+    // Leaders start the lease when the session ends, which can be earlier than its cover promised.
     lease.startMs = cover > 0 ? nowMs + cover : Math.min(lease.startMs, nowMs);
     if (cover > 0 || lease.survives === "nothing") return cover;
     const endMs = lease.startMs + usableMs(lease.lengthMs);

@@ -1,30 +1,34 @@
 /**
- * What members ask of the leader of a partition's tasks. A command is a line of JSON. An add is
- * followed by a line with each task's data.
+ * The commands and queries that a partition's leader evaluates, and their results. Each is encoded
+ * as one line of JSON. An add is followed by one line with the data of each task, so that the
+ * leader never parses that data.
  *
  * @module
  */
 import type { LeaseTerms } from "./records.ts";
 
-/** Queues with tasks in one partition. */
+/** At most this many queues may have tasks in one partition. */
 export const MAX_QUEUES = 1_024;
-/** Tasks in one claim. */
+/** One claim request takes at most this many tasks. */
 export const MAX_CLAIM = 256;
-/** The stored part of an error's text. */
+/** The text of a task's error is cut to this many characters. */
 export const MAX_ERROR_LENGTH = 1_000;
-/** The stored details of an error. */
+/** The details of an error, such as its stack, are stored only up to this many characters. */
 export const MAX_DETAILS_LENGTH = 16_384;
-/** In a {@link Backlog}: there are tasks without a key. */
+/** The bit of a {@link Backlog}'s `kinds` that stands for ready tasks without a key. */
 export const KEYLESS = 1;
-/** In a {@link Backlog}: there are tasks with a key. */
+/** The bit of a {@link Backlog}'s `kinds` that stands for ready tasks with a key. */
 export const KEYED = 2;
 
-/** How an attempt ended. `released` does not count as an attempt. Protocol 2 ignores `result` and `details`. */
+/**
+ * A worker's statement of how an attempt ended. A `released` task waits again, and the attempt does
+ * not count. Leaders of protocol 2 ignore `result` and `details`.
+ */
 export type Report =
   | readonly [name: string, token: number, outcome: "done", result?: string]
   | readonly [name: string, token: number, outcome: "released"]
   | readonly [name: string, token: number, outcome: "failed", error: string, details?: string]
-  /** No attempt follows. Below protocol 5 it is an ordinary failure. */
+  /** This failure rules out further attempts. Below protocol level 5 it is an ordinary failure. */
   | readonly [
     name: string,
     token: number,
@@ -34,12 +38,12 @@ export type Report =
     isFinal: true,
   ];
 
-/** The result of a report that is `done`, or the error of one that has `failed`. */
+/** Returns the result in a `done` report, or the error in a `failed` one. */
 export function textOfReport(report: Report): string | undefined {
   return report.length > 3 ? report[3] : undefined;
 }
 
-/** The details of a report's error. */
+/** Returns the details of a report's error, if it has any. */
 export function detailsOfReport(report: Report): string | undefined {
   return report.length > 4 ? report[4] : undefined;
 }
@@ -49,7 +53,7 @@ export function isFinalReport(report: Report): boolean {
   return report.length > 5 && report[5] === true;
 }
 
-/** Roughly the length of a report as JSON. */
+/** Estimates the length of a report as JSON. */
 export function lengthOfReport(report: Report): number {
   const rest = (textOfReport(report)?.length ?? 0) + (detailsOfReport(report)?.length ?? 0);
   return report[0].length + 32 + rest;
@@ -66,7 +70,7 @@ interface AddSettings {
   readonly delayMs: number;
   readonly attempts: number;
   readonly backoffMs: number;
-  /** Needs protocol level 3. */
+  /** This option needs protocol level 3. */
   readonly priority?: number | undefined;
 }
 
@@ -75,11 +79,14 @@ export interface Add extends AddSettings {
   readonly type: "add";
   readonly name: string;
   readonly data: string;
-  /** Needs protocol level 3. */
+  /** This option needs protocol level 3. */
   readonly onDuplicate?: "error" | "replace" | undefined;
 }
 
-/** Adds new tasks, from protocol level 3. If any is refused, the result has a refusal or `null` for each. */
+/**
+ * Adds several tasks with the same settings, from protocol level 3. If any is refused, the result
+ * lists a refusal or `null` for each.
+ */
 export interface AddBatch extends AddSettings {
   readonly type: "addBatch";
   readonly names: readonly string[];
@@ -87,12 +94,16 @@ export interface AddBatch extends AddSettings {
 }
 
 /**
- * The tasks that a claim accepts: no suspects; one suspect, unless it must run alone; or any one suspect.
- * The claim of an older worker has no scope, and accepts all tasks.
+ * Selects the tasks that a claim request accepts. With `ordinary` it takes no suspect. With
+ * `suspect` it takes one, unless that must run alone. With `alone` the worker's process has
+ * drained, and takes any suspect. Workers of earlier releases send no scope, and accept all tasks.
  */
 export type ClaimScope = "ordinary" | "suspect" | "alone";
 
-/** A change. Results are JSON: a {@link Claimed}, an {@link AddRefusal}, or whether anything changed. */
+/**
+ * A request that may change tasks, and so goes through the partition's log. Its result is the JSON
+ * of a {@link Claimed}, of an {@link AddRefusal}, or of whether anything changed.
+ */
 export type Command =
   & { readonly queue: string }
   & (
@@ -105,32 +116,38 @@ export type Command =
       readonly limit: number;
       readonly lease?: LeaseTerms | undefined;
       readonly scope?: ClaimScope | undefined;
-      /** Applied first. Needs protocol level 6. */
+      /** These reports are applied before any task is claimed. They need protocol level 6. */
       readonly reports?: readonly Report[] | undefined;
     }
     | { readonly type: "report"; readonly reports: readonly Report[] }
-    /** Releases the tasks of a claim whose response was lost. */
+    /** Releases the tasks of a claim request whose response was lost. */
     | { readonly type: "cancel"; readonly session: number; readonly id: number }
-    /** Fails those attempts of a session that the leader considers abandoned. */
+    /** Ends the abandoned claims of a session, and treats their attempts as crashed. */
     | { readonly type: "recover"; readonly session: number }
     | { readonly type: "retry" | "remove"; readonly name: string }
     /** Deletes failed tasks whose retention has ended. */
     | { readonly type: "expire" }
   );
 
-/** A read. Results are JSON: {@link TaskCounts}, a {@link FailedPage}, a {@link TaskOutcome}, a {@link FoundTask}, or the names of the tasks with an id. */
+/**
+ * A request that only reads. Its result is the JSON of {@link TaskCounts}, a {@link FailedPage}, a
+ * {@link TaskOutcome}, a {@link FoundTask}, or the names of the tasks with an id.
+ */
 export type Query =
   & { readonly queue: string }
   & (
     | { readonly type: "stats" }
     | { readonly type: "result"; readonly name: string }
-    /** Needs protocol level 5. */
+    /** This query needs protocol level 5. */
     | { readonly type: "get"; readonly name: string }
     | { readonly type: "failed"; readonly cursor: number }
     | { readonly type: "find"; readonly id: string }
   );
 
-/** Extends the leases on claims. It writes nothing. The result is the JSON of the tokens that are still valid. */
+/**
+ * Starts the leases on claims again. It writes nothing, so it is sent as a query. The result is the
+ * JSON of the tokens whose claims were renewed.
+ */
 export interface Renewal {
   readonly type: "renew";
   readonly queue: string;
@@ -138,8 +155,10 @@ export interface Renewal {
 }
 
 /**
- * The tasks of a partition that can be claimed now, of the highest priority only. The defaults are 0 and
- * {@link KEYLESS}. If there are `only` suspects, the other fields describe those, for older workers.
+ * A leader's summary of the ready tasks of one queue in one partition. It describes only those of
+ * the highest priority. An absent `priority` is 0, and absent `kinds` are {@link KEYLESS}. The
+ * summary leaves suspects out unless there are `only` suspects, which it then describes, so that
+ * workers of earlier releases still claim them.
  */
 export type Backlog = readonly [
   count: number,
@@ -149,7 +168,7 @@ export type Backlog = readonly [
   suspects?: "also" | "only",
 ];
 
-/** Whether a backlog has suspects, and whether it has nothing else. */
+/** Returns whether a backlog has suspects `also` or `only`, and `undefined` if it has none. */
 export function suspectsOf(backlog: Backlog): Backlog[4] {
   return backlog.length > 4 ? backlog[4] : undefined;
 }
@@ -179,7 +198,7 @@ export type FoundTask =
     readonly attempts: number;
     readonly maxAttempts: number;
     readonly addedMs: number;
-    /** Present while it is delayed, from protocol level 7. */
+    /** The wall time at which a delayed task comes due. It is sent from protocol level 7. */
     readonly dueMs?: number;
     readonly error?: string | undefined;
     readonly details?: string | undefined;
@@ -194,7 +213,7 @@ export interface FailedPage {
     readonly details?: string | undefined;
     readonly attempts: number;
     readonly failedMs: number;
-    /** Its former place in the line of its key. */
+    /** The place that the task had in the line of its key. */
     readonly sequence: number;
   }[];
   readonly cursor: number;
@@ -213,7 +232,7 @@ export function encodeCommand(command: Command | Query | Renewal): string {
   return `${JSON.stringify(fields)}\n${data}`;
 }
 
-/** `undefined`: malformed, or of a later release. */
+/** Returns `undefined` for a command that is malformed, or that only a later release knows. */
 export function decodeCommand(text: string): Command | Query | Renewal | undefined {
   const end = text.indexOf("\n");
   try {

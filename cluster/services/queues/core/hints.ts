@@ -1,13 +1,19 @@
 import { type Backlog, KEYED, KEYLESS } from "./commands.ts";
 
 /**
- * A worker's hints of where tasks wait, and its choice among them. Of the partitions with the highest
- * priority, it alternates between the next in rotation with keys, and the one with the oldest keyless task.
+ * Holds a worker's hints, at most one for each partition, and chooses where it claims next.
+ *
+ * Only the partitions with the highest priority are candidates. Among them, claims alternate
+ * between the next partition in rotation that has tasks with keys, and the partition with the
+ * oldest task without a key. Neither kind can therefore starve the other.
  */
 export class Hints {
-  /** A claim deletes its partition's hint, so the order of insertion is that of the rotation. */
+  /**
+   * The map's order is the rotation, since a claim deletes its partition's hint and the next hint
+   * is inserted at the end.
+   */
   readonly #hints = new Map<number, Backlog>();
-  /** The hint that led to the last claim in each partition, if any did. */
+  /** The hint that led to the last claim in each partition, for {@link restore}. */
   readonly #claimed = new Map<number, Backlog | undefined>();
   #areKeysNext = false;
 
@@ -15,7 +21,10 @@ export class Hints {
     return this.#hints.size;
   }
 
-  /** Responses arrive in any order, so a hint never hides what an earlier one announced. */
+  /**
+   * Records a hint. Responses arrive in any order, so it never lowers the priority of the
+   * partition's present hint, and at the same priority it keeps the kinds of both.
+   */
   add(partition: number, backlog: Backlog): void {
     if (backlog[0] === 0) return;
     const known = this.#hints.get(partition) ?? backlog;
@@ -25,20 +34,23 @@ export class Hints {
     this.#hints.set(partition, isMerged ? [backlog[0], backlog[1], priority, kinds] : backlog);
   }
 
-  /** Call before each claim. */
+  /** Removes a partition's hint, and gives the other kind its turn. Call it before each claim. */
   delete(partition: number): void {
     this.#claimed.set(partition, this.#hints.get(partition));
     this.#hints.delete(partition);
     this.#areKeysNext = !this.#areKeysNext;
   }
 
-  /** Call after a claim has failed. The partition goes behind the others of its priority. */
+  /**
+   * Brings back the hint of a claim that has failed. The partition goes behind the others of its
+   * priority, so that an unreachable leader holds none of them up.
+   */
   restore(partition: number, wallMs: number): void {
     const backlog = this.#claimed.get(partition) ?? [1, wallMs];
     this.add(partition, [1, wallMs, priorityOf(backlog), kindsOf(backlog)]);
   }
 
-  /** The partition to claim from. */
+  /** Returns the partition to claim from, and the number of ready tasks that its hint names. */
   next(
     except: { has(partition: number): boolean },
   ): [partition: number, count: number] | undefined {

@@ -5,30 +5,45 @@ import { isMoreUrgent, type Task } from "./task.ts";
 
 const bySequence = (a: Task, b: Task): boolean => a.sequence < b.sequence;
 
-/** The unfinished tasks of one key. It decides which of them starts next. */
+/**
+ * The line of one key: its tasks that have neither succeeded nor failed permanently. It decides
+ * which of them may start next. The index keeps each line among the ready keys, among the throttled
+ * keys, or in neither, so one `heapIndex` is enough.
+ */
 export class KeyLine {
   readonly key: string;
   size: number = 0;
-  /** The task that this key offers to workers, while it is among the ready keys. */
+  /** The task that a claim gets from this key. It is set while the key is among the ready keys. */
   offered: Task | undefined;
-  /** Whether the offer is among the suspects. */
+  /** Whether the key is listed in the index's `suspects` instead of its `ready`. */
   offersSuspect: boolean = false;
-  /** Its rank among the ready keys. */
+  /** The ready keys are ordered by the priority of their offer, and then by the lowest `rank`. */
   priority: number = 0;
   rank: number = 0;
-  /** When its rate limit ends, while it is among the throttled keys. */
+  /**
+   * The wall time at which the rate limit allows a claim again. It is set while the key is
+   * throttled.
+   */
   throttledUntilMs: number | undefined;
   heapIndex: number = -1;
-  /** Read from the stored entry on first need. */
+  /** The key's recent claims, for its rate limit. They are read from storage when first needed. */
   grants: Grants | undefined;
+  /**
+   * The ends of a linked list of the tasks that have never been claimed, in the order of their
+   * adds.
+   */
   #first: Task | undefined;
   #last: Task | undefined;
   #isOrdered: boolean;
-  /** The waiting tasks other than suspects. An ordered key has only those here that have started before. */
+  /**
+   * The waiting tasks other than suspects. For an ordered key it has only those that were claimed
+   * before, since the linked list orders the rest.
+   */
   #waiting: Heap<Task> | undefined;
   #suspects: Heap<Task> | undefined;
   #activeCount = 0;
   #activeSuspectCount = 0;
+  /** The number of tasks that were claimed before, and are now delayed until their next attempt. */
   #backoffCount = 0;
 
   constructor(key: string, isOrdered: boolean) {
@@ -37,8 +52,11 @@ export class KeyLine {
   }
 
   /**
-   * If ordered, first attempts start in order, and a task in backoff blocks the others only at a
-   * concurrency of 1. While one suspect runs, the key's other suspects let the rest pass.
+   * Returns the task that may start next, leaving the rate limit aside.
+   *
+   * In an ordered key, first attempts start in the order of their adds, and a task that waits for a
+   * retry blocks the others only at a concurrency of 1. While one suspect of the key runs, its
+   * other suspects are passed over, so that they do not block its ordinary tasks.
    */
   candidate(concurrency: number): Task | undefined {
     if (this.#activeCount >= concurrency) return undefined;
@@ -50,7 +68,7 @@ export class KeyLine {
     return first?.status === "waiting" ? first : undefined;
   }
 
-  /** A change sorts all waiting tasks again. */
+  /** Applies the policy's `ordered`. A change sorts all waiting tasks again. */
   setOrdered(isOrdered: boolean): void {
     if (isOrdered === this.#isOrdered) return;
     const tasks = [...this.#waiting?.items ?? [], ...this.#suspects?.items ?? []];
@@ -60,7 +78,7 @@ export class KeyLine {
     for (let task = this.#first; task !== undefined; task = task.next) this.enter(task);
   }
 
-  /** Appends a task that has not started. */
+  /** Appends a task that has never been claimed to the linked list. */
   link(task: Task): void {
     const last = task.previous = this.#last;
     if (last === undefined) this.#first = task;
@@ -80,7 +98,7 @@ export class KeyLine {
     else next.previous = previous;
   }
 
-  /** Records a task under its status. */
+  /** Records a task under its present status. Call {@link leave} before that status changes. */
   enter(task: Task): void {
     if (task.status === "waiting") this.#heapOf(task)?.add(task);
     else this.#count(task, 1);

@@ -15,7 +15,11 @@ import type { TaskIndex } from "./task_index.ts";
 const SLICE_BYTES = 128 * 1024;
 const SLICE_TASKS = 1_024;
 
-/** Indexes a partition's stored tasks, which must not change meanwhile. It yields the number of tasks after each slice. */
+/**
+ * Builds the indexes of a partition from its stored tasks, which must not change meanwhile. It
+ * works in slices, so that a large backlog does not block the event loop, and yields the number of
+ * tasks in each. Tasks with a key are added last, since their lines need them in order.
+ */
 export function* loadTasks(entries: Entries, queues: PartitionQueues): Generator<number> {
   const table = entries.tableOf(TASKS);
   const keyed: (readonly [TaskIndex, Task])[] = [];

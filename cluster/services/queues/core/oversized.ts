@@ -1,6 +1,7 @@
 /**
- * The outcome of a command that has thrown or was too large to replicate. The leader does all of it, since
- * senders up to 0.5.0 know no such failure, and workers ignore the response to a report.
+ * Handles an aborted command: one that has thrown in its leader, or whose writes were too large to
+ * replicate. The leader itself repeats the command's reports in a smaller form, since workers
+ * ignore the response to a report, and senders up to 0.5.0 know no such failure.
  *
  * @module
  */
@@ -24,7 +25,7 @@ const THROWN = "its leader failed on it";
  * @param reportsFailure Whether the command has thrown, and all members know {@link LEADER_FAILED}.
  */
 export function abortedResultOf(command: Command, reportsFailure: boolean): unknown {
-  // Every release knows `full`.
+  // Senders of every release understand `full`, so it stands in for the real cause.
   const refusal: AddRefusal = reportsFailure ? LEADER_FAILED : "full";
   if (command.type === "add") return refusal;
   if (command.type === "addBatch") return command.names.map(() => refusal);
@@ -32,7 +33,11 @@ export function abortedResultOf(command: Command, reportsFailure: boolean): unkn
   return command.type === "claim" ? [[], [0, 0]] satisfies Claimed : false;
 }
 
-/** The reports to send one by one instead. Each is smaller than the command, so the repetition ends. */
+/**
+ * Returns the reports that the leader sends one by one in place of an aborted command. A batch is
+ * split, and a single report loses its result or error. A report that has lost those already is
+ * dropped, so the repetition always ends.
+ */
 export function smallerReports(command: Command, hasThrown: boolean): readonly Report[] {
   if (command.type === "claim") return command.reports ?? [];
   if (command.type !== "report") return [];
@@ -45,7 +50,7 @@ export function smallerReports(command: Command, hasThrown: boolean): readonly R
     if (outcome === "released" || isRepeated) return [];
     if (outcome === "done") return [[name, token, "done", NOT_STORED + cause]];
     const error = `The error was not stored: ${cause}`;
-    // Details that cannot be read count as absent.
+    // A final report needs details, and readers treat "null" as none.
     return [
       isFinalReport(report)
         ? [name, token, "failed", error, "null", true]

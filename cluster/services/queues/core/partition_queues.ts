@@ -42,7 +42,10 @@ import { keepsFailure, Pace, shortenedError } from "./room.ts";
 import { Task } from "./task.ts";
 import { TaskIndex } from "./task_index.ts";
 
-/** A result may exceed its task by this much and still take less memory. */
+/**
+ * A task's entries take more memory than its data. A result that exceeds the data by at most this
+ * much therefore adds nothing, and is stored even when the queue is full.
+ */
 const FULL_RESULT_BYTES = 256;
 const MAX_EXPIRED = 1_024;
 const MAX_CLAIM_BYTES = 1024 * 1024;
@@ -54,17 +57,20 @@ const STALLED = "The client worker stopped, or was silent for 'stalledAfterMs'";
 /** The context of one command. */
 export interface Step {
   readonly wallMs: number;
-  /** The memory of the command's queue on this member. */
+  /** The bytes that the command's queue takes on this member. */
   readonly queueBytes: number;
-  /** From protocol level 3. */
+  /** Whether the details of errors are stored, as they are from protocol level 3. */
   readonly keepsDetails: boolean;
-  /** From protocol level 4. */
+  /** Whether crashes make tasks suspects, as they do from protocol level 4. */
   readonly marksSuspects: boolean;
-  /** From protocol level 5. */
+  /** Whether a report may rule out further attempts, as it may from protocol level 5. */
   readonly acceptsFinalReports: boolean;
-  /** Whether the queue is refused new tasks. */
+  /** Whether a member's memory budget refuses new tasks of the queue. */
   readonly isFull: boolean;
-  /** The part of the memory budget that is in use, or about to be. */
+  /**
+   * The used share of the memory budget, with uncommitted writes, on the fullest member with a
+   * replica.
+   */
   readonly share: number;
   readonly budgetBytes: number;
   /** Limits the tasks that `claim`, `expire` and `recover` change. @default {Infinity} */
@@ -77,20 +83,20 @@ type CommandOf<Type> = Extract<Command, { readonly type: Type }>;
 
 /** Evaluates queue commands for one partition, and returns the writes that store them. */
 export class PartitionQueues {
-  /** Only queues that have tasks. */
+  /** The index of each queue that has tasks here. An index is deleted with its last task. */
   readonly indexes: Map<string, TaskIndex> = new Map();
   lastSequence: number = 0;
   readonly recordOf: (queue: string) => QueueRecord | undefined;
   readonly #read: (key: string) => string | null;
   #lastToken: number;
   #writes: Write[] = [];
-  /** Of the results and failures in {@link #writes}. */
+  /** The bytes that results and failures in {@link #writes} add. {@link Step.share} lacks them. */
   #addedBytes = 0;
 
   /**
-   * @param epoch Tokens exceed it, so they grow across a restore.
+   * @param epoch The leader epoch. Tokens exceed it, so they keep growing after a restore.
    * @param read Reads a key at the end of the log.
-   * @param recordOf Gives a queue's current policy and pause.
+   * @param recordOf Returns a queue's current policy and pause.
    */
   constructor(
     epoch: number,
@@ -109,7 +115,7 @@ export class PartitionQueues {
     return index;
   }
 
-  /** Whether an add would take more memory. One that would not succeeds also when there is none. */
+  /** Whether an add would take more memory. If not, it succeeds even when the queue is full. */
   grows({ queue, name, data, onDuplicate }: CommandOf<"add">): boolean {
     const task = this.indexes.get(queue)?.tasks.get(name);
     return task === undefined ||
@@ -205,7 +211,10 @@ export class PartitionQueues {
     return refusals.some(Boolean) ? refusals : undefined;
   }
 
-  /** An unfinished task keeps its place in the line of its key. */
+  /**
+   * Gives a task new data and all its attempts. An unfinished task keeps its place in the line of
+   * its key, and an active one runs again after its present attempt.
+   */
   #replace(index: TaskIndex, task: Task, by: Task): void {
     index.amend(task, by.bytes, by.priority);
     if (task.status === "active") {
@@ -253,7 +262,7 @@ export class PartitionQueues {
   #report(index: TaskIndex, report: Report, step: Step): void {
     const { 0: name, 1: token, 2: outcome } = report;
     const task = index.tasks.get(name);
-    if (task?.claim === undefined || tokenOf(task.claim) !== token) return; // stale
+    if (task?.claim === undefined || tokenOf(task.claim) !== token) return; // an earlier claim
     if (outcome === "failed") {
       const { 3: error, 4: details } = report;
       const isFinal = isFinalReport(report) && step.acceptsFinalReports;
@@ -277,7 +286,10 @@ export class PartitionQueues {
     this.#writes.push([resultKey(index.queue, task.name), result, step.wallMs + keepResultMs]);
   }
 
-  /** However the attempt with the old data ended, the new data gets all its attempts. */
+  /**
+   * Schedules a task that was replaced while it was active. The new data gets all its attempts,
+   * however the attempt with the old data ended.
+   */
   #runAgain(index: TaskIndex, task: Task): void {
     task.isReplaced = false;
     task.attempt = 0;
@@ -299,7 +311,11 @@ export class PartitionQueues {
     }
   }
 
-  /** Any task of the process may be the cause, so a last attempt counts only if it ran alone, or is the only one. */
+  /**
+   * Ends an abandoned attempt. Any task of the worker's process may have caused the crash, so the
+   * task fails permanently only if it was to run alone, or allows a single attempt. Otherwise it
+   * keeps at least one attempt, and its suspicion rises.
+   */
   #crash(index: TaskIndex, task: Task, error: string, step: Step): void {
     const [, , , maxAttempts, backoffMs] = headerOf(this.#read(taskKey(index.queue, task.name))!);
     const isFinal = maxAttempts === 1 || task.suspicion === "alone";
@@ -343,7 +359,7 @@ export class PartitionQueues {
     } else this.#backOff(index, task, backoffMs, step);
   }
 
-  /** Counts what this step has written so far, and some bytes more. */
+  /** Returns the budget's used share after this step's writes so far and `bytes` more. */
   #shareAfter(bytes: number, { share, budgetBytes }: Step): number {
     return share + (this.#addedBytes + bytes) / budgetBytes;
   }
@@ -389,12 +405,19 @@ export class PartitionQueues {
   }
 }
 
-/** The index also shows the adds that are not committed yet. */
+/**
+ * Whether a queue has reached its `maxBytes`. Only the index counts adds that are not committed
+ * yet.
+ */
 function isAtMaxBytes({ policy: { maxBytes }, bytes }: TaskIndex, { queueBytes }: Step): boolean {
   return maxBytes !== undefined && Math.max(queueBytes, bytes) >= maxBytes;
 }
 
-/** Doubles with each attempt, up to an hour or `backoffMs`. A hash of the token takes off up to half, as jitter. */
+/**
+ * Returns the delay before the next attempt. It doubles with each attempt, up to an hour or to
+ * `backoffMs` if that is longer. Jitter takes off up to half, and comes from a hash of the token,
+ * since a core draws no random numbers.
+ */
 function retryDelayMs(backoffMs: number, attempt: number, token: number): number {
   const limitMs = Math.max(MAX_BACKOFF_MS, backoffMs);
   const jitter = (Math.imul(token, 0x9e3779b1) >>> 0) / 2 ** 33;

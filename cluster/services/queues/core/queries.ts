@@ -21,10 +21,13 @@ import type { TaskIndex } from "./task_index.ts";
 
 const PAGE_BYTES = 128 * 1024;
 const MAX_FOUND = 1_000;
-/** Only a retry reaches it, after its tasks were replaced by larger ones. The worker releases those without data. */
+/**
+ * Bounds the response to a claim request. Only a repeated request can reach this, after its tasks
+ * were replaced by larger ones. Further tasks then come without data, and the worker releases them.
+ */
 const MAX_CLAIMED_LENGTH = 4 * 1024 * 1024;
 
-/** The result of a query about a queue that has tasks here. */
+/** Evaluates a query about a queue that has tasks in this partition. */
 export function evaluateQuery(
   tail: LogTail,
   index: TaskIndex,
@@ -40,7 +43,10 @@ export function evaluateQuery(
   }
 }
 
-/** A task that exists hides the result of an earlier one with its name. */
+/**
+ * Returns a task's outcome so far. A task that exists hides the kept result of an earlier task with
+ * the same name.
+ */
 export function evaluateResult(
   tail: LogTail,
   queues: PartitionQueues,
@@ -58,7 +64,7 @@ export function evaluateResult(
   return details === undefined ? ["failed", error!] : ["failed", error!, details];
 }
 
-/** As in {@link evaluateResult}, a task that exists hides an earlier result. */
+/** Looks up a task. As in {@link evaluateResult}, a task that exists hides an earlier result. */
 export function evaluateGet(
   tail: LogTail,
   queues: PartitionQueues,
@@ -81,7 +87,9 @@ export function evaluateGet(
   return { ...found, error, details };
 }
 
-/** Appends the tasks' data to the result of a claim. */
+/**
+ * Appends the tasks' data to the result of a claim request, so that the log need not hold it twice.
+ */
 export function withData(tail: LogTail, queue: string, result: string): string {
   let response = result;
   for (const [name] of (JSON.parse(result) as Claimed)[0]) {
@@ -91,7 +99,10 @@ export function withData(tail: LogTail, queue: string, result: string): string {
   return response;
 }
 
-/** Scans the states, of which waiting tasks have none. The cursor is valid on every replica. */
+/**
+ * Returns a page of failed tasks. It scans the entries with states, which skips a backlog that has
+ * never been claimed. The cursor is valid on every replica, so a listing survives a leader change.
+ */
 function failedPage(tail: LogTail, index: TaskIndex, cursor: number): FailedPage {
   const table = tail.replica.entries.tableOf(TASK_STATES);
   const tasks: FailedPage["tasks"][number][] = [];

@@ -1,6 +1,7 @@
 /**
- * The rate limit of a key, as a sliding window log. Above a limit of 32, the claims within 1/32 of the
- * window share the time of the latest. That bounds the log, and only ever delays a claim.
+ * The rate limit of a key, as a sliding window log of its claims. If the limit is above 32, all
+ * claims within 1/32 of the window are logged at the time of the latest. That bounds the log, and
+ * it can only delay a claim, never admit one too many.
  *
  * @module
  */
@@ -8,11 +9,11 @@ import type { QueuePolicy } from "../../../coordination/core/state.ts";
 
 const BUCKETS = 32;
 
-/** Pairs of a wall time and a number of claims, oldest first. */
+/** The log of a key's recent claims: pairs of a wall time and a number of claims, oldest first. */
 export type Grants = number[];
 type Rate = NonNullable<QueuePolicy["rate"]>;
 
-/** The wall time from which another claim keeps within the limit. */
+/** Returns the wall time from which another claim stays within the limit. */
 export function nextGrantMs(grants: Grants, rate: Rate): number {
   for (let at = grants.length - 2, count = 0; at >= 0; at -= 2) {
     if ((count += grants[at + 1]!) >= rate.limit) return endOfWindowMs(grants[at]!, rate);
@@ -33,7 +34,10 @@ export function addGrant(grants: Grants, rate: Rate, wallMs: number): void {
   }
 }
 
-/** When a claim stops counting. Times are rounded down, so it counts for a millisecond more. */
+/**
+ * Returns the wall time at which a claim leaves the window. Logged times are rounded down, so a
+ * claim counts for one millisecond more.
+ */
 export function endOfWindowMs(grantedMs: number, { windowMs }: Rate): number {
   return grantedMs + windowMs + 1;
 }

@@ -7,10 +7,14 @@ const linePrecedes = (a: KeyLine, b: KeyLine): boolean =>
   a.priority === b.priority ? a.rank < b.rank : a.priority > b.priority;
 
 /**
- * The tasks that can be claimed, highest priority first. Within a priority, keys take turns, tasks
- * without a key go oldest first, and the two kinds alternate. Turns are not stored: a new leader begins a new round.
+ * The ready tasks of one index, in the order in which they are claimed: the highest priority first.
+ *
+ * Within a priority, keys take turns and tasks without a key go oldest first. The two kinds
+ * alternate, so that neither starves the other. Turns are not stored, so a new leader begins a new
+ * round.
  */
 export class ReadyTasks {
+  /** Whether a task with a key goes next if both kinds have the same priority. */
   areKeysNext: boolean = false;
   readonly #keyless = new Heap(isMoreUrgent);
   readonly #lines = new Heap(linePrecedes);
@@ -28,14 +32,14 @@ export class ReadyTasks {
     return isKeyFirst ? line.offered : task;
   }
 
-  /** The kinds of tasks that have the highest priority. */
+  /** The kinds of tasks that have the highest priority, as the bits `KEYLESS` and `KEYED`. */
   get kinds(): number {
     const keyless = this.#keyless.first?.priority ?? -Infinity;
     const keyed = this.#lines.first?.priority ?? -Infinity;
     return (keyless >= keyed ? KEYLESS : 0) | (keyed >= keyless ? KEYED : 0);
   }
 
-  /** There must be a task. */
+  /** The summary for workers. Read it only while there is a ready task. */
   get backlog(): Backlog {
     const { kinds } = this;
     const { priority, timeMs } = kinds === KEYED ? this.first! : this.#keyless.first!;
@@ -43,7 +47,10 @@ export class ReadyTasks {
     return priority === 0 && kinds === KEYLESS ? [count, timeMs] : [count, timeMs, priority, kinds];
   }
 
-  /** The time of the oldest task, for metrics. With keys or priorities this takes linear time. */
+  /**
+   * The wall time at which the oldest task became ready. With keys or priorities this takes linear
+   * time, so only metrics read it.
+   */
   get sinceMs(): number {
     let sinceMs = this.#keyless.first?.timeMs ?? Infinity;
     for (const { offered } of this.#lines.items) sinceMs = Math.min(sinceMs, offered!.timeMs);
@@ -52,7 +59,7 @@ export class ReadyTasks {
     return sinceMs;
   }
 
-  /** For a task without a key. */
+  /** Adds a task without a key. Those with a key enter through {@link offer}. */
   add(task: Task): void {
     this.#keyless.add(task);
     this.#count(task.priority, 1);
@@ -63,7 +70,10 @@ export class ReadyTasks {
     this.#count(task.priority, -1);
   }
 
-  /** Sets or withdraws the task of a key. With another task, the key goes behind all others. */
+  /**
+   * Sets or withdraws the one task that a key offers. If the offer changes, the key goes behind all
+   * others of its priority, which is how keys take turns.
+   */
   offer(line: KeyLine, task: Task | undefined): void {
     if (line.offered !== undefined) {
       if (line.offered === task && line.priority === task.priority) return;

@@ -1,18 +1,23 @@
 /**
- * How tasks are stored. Each has an entry with its data, and from its first claim on a small one
- * with its state. Results, and the recent claims of rate-limited keys, are entries that expire.
+ * The stored form of tasks. Each task has an entry with its header and data. From its first claim
+ * on it also has a small entry with its state, so that no attempt replicates the data again. Kept
+ * results, and the recent claims of keys with a rate limit, are entries that expire.
  *
  * @module
  */
 import { groupOf, TASK_RATES, TASK_RESULTS, TASK_STATES, TASKS } from "../../../store/core/keys.ts";
 
-/** The last token that the partition has issued. */
+/** The key of the last fencing token that the partition has issued. */
 export const LAST_TOKEN: string = `${groupOf("queues")}token`;
 
-/** In place of a result, followed by the cause. No JSON begins with it. */
+/**
+ * Marks a result that could not be stored, and is followed by the cause. No JSON begins with it.
+ */
 export const NOT_STORED = "!";
 
-/** What `add` fixes. Times are the leader's wall times. */
+/**
+ * The settings that an add stores in front of a task's data. `addedMs` is the leader's wall time.
+ */
 export type TaskHeader = readonly [
   sequence: number,
   addedMs: number,
@@ -22,10 +27,16 @@ export type TaskHeader = readonly [
   priority?: number,
 ];
 
-/** How long a claim outlasts its worker's silence, and the address of a worker that is a member. From protocol level 3. */
+/**
+ * The lease of a claim, from protocol level 3: how long the claim outlasts its worker's silence. A
+ * member adds its address, at which leaders check whether its process still exists.
+ */
 export type LeaseTerms = readonly [leaseMs?: number, addr?: string];
 
-/** Who runs a task. `id` numbers the claim requests of a member, or of a client's worker. */
+/**
+ * The stored claim on an active task. `session` names the holder, and `id` numbers the claim
+ * requests of a member, or of one worker of a client.
+ */
 export type Claim = readonly [session: number, id: number, token: number, ...lease: LeaseTerms];
 
 /** The fencing token of the attempt that holds a claim. */
@@ -39,36 +50,41 @@ export function workerAddrOf(claim: Claim): string | undefined {
 }
 
 /**
- * Set while a task's latest attempts have ended in crashes. After one it is `noted`, and runs as usual.
- * After more it is a `suspect`, of which a process runs one at a time. Its last attempt runs `alone`.
+ * Records that a task's latest attempts have ended in crashes. After one crash the task is `noted`,
+ * and runs as usual. After another it is a `suspect`, of which a process runs one at a time. If a
+ * crash leaves it one attempt, it is a suspect that runs `alone`. A reported failure clears the
+ * suspicion.
  */
 export type Suspicion = "noted" | "suspect" | "alone";
 
-/** What has happened to a task. With neither `claim` nor `error`, it waits. */
+/**
+ * The stored state of a task. It is active with a `claim`, failed with an `error`, and otherwise
+ * waiting or delayed.
+ */
 export interface TaskState {
-  /** Attempts so far, including a current one. */
+  /** The number of attempts so far, including a running one. */
   readonly attempt: number;
-  /** Its place in the line of its key. */
+  /** The task's place in the line of its key. */
   readonly sequence: number;
-  /** When it became or becomes ready, or when it failed for good. */
+  /** The wall time at which the task became or becomes ready, or at which it failed permanently. */
   readonly timeMs: number;
   readonly isDelayed?: true | undefined;
   readonly claim?: Claim | undefined;
   readonly error?: string | undefined;
   readonly details?: string | undefined;
-  /** A task with a key was claimed before, although no attempt counts. */
+  /** Set if a task with a key was claimed before although `attempt` is 0, as after a release. */
   readonly isStarted?: true | undefined;
-  /** An active task has new data, and runs again at `timeMs`. */
+  /** Set if an active task has got new data. It then runs again, from `timeMs` on. */
   readonly isReplaced?: true | undefined;
   readonly suspicion?: Suspicion | undefined;
 }
 
-/** Identifies a task within its queue. An id contains no NUL. */
+/** Returns the name that identifies a task within its queue. An id contains no NUL. */
 export function taskName(id: string, key: string | undefined): string {
   return key === undefined ? id : `${id}\0${key}`;
 }
 
-/** The reverse of {@link taskName}. */
+/** Splits a {@link taskName} into its id and key. */
 export function parseTaskName(name: string): { id: string; key: string | undefined } {
   const end = name.indexOf("\0");
   return end < 0
@@ -88,26 +104,33 @@ export function resultKey(queue: string, name: string): string {
   return `${TASK_RESULTS}${queue}\0${name}`;
 }
 
-/** Shaped like the key of a task without an id, so that it is placed with the key's tasks. */
+/**
+ * Returns the storage key of a key's recent claims. It looks like that of a task with an empty id,
+ * so that it is placed in the same partition as the key's tasks.
+ */
 export function rateKey(queue: string, key: string): string {
   return `${TASK_RATES}${queue}\0\0${key}`;
 }
 
-/** The queue and the task of any of these keys. */
+/** Returns the queue and the task's name in any of these storage keys. */
 export function parseKey(key: string): { queue: string; name: string } {
   const start = key.indexOf("\0", 1) + 1;
   const end = key.indexOf("\0", start);
   return { queue: key.slice(start, end), name: key.slice(end + 1) };
 }
 
-/** What decides a task's partition: its key, or else the batch of a generated id, or else its id. */
+/**
+ * Returns the string whose hash decides a task's partition. That is its key if it has one.
+ * Otherwise it is its id, of which a generated one counts only up to its batch
+ * (`caller/task_ids.ts`).
+ */
 export function placementOf(name: string): string {
   const keyStart = name.indexOf("\0") + 1;
   if (keyStart > 0) return name.slice(keyStart);
   return /^[0-9a-z]{11}-\d+\.\d+$/.test(name) ? name.slice(0, name.indexOf(".")) : name;
 }
 
-/** The longest encoded {@link TaskHeader}. */
+/** No encoded {@link TaskHeader} is longer than this. */
 export const MAX_HEADER_BYTES = 128;
 
 export function encodeTask(header: TaskHeader, data: string): string {
@@ -126,7 +149,10 @@ export function dataOf(text: string): string {
   return text.slice(headerLengthOf(text));
 }
 
-/** An encoded state for another cluster: an active task waits again, and keeps its attempt. */
+/**
+ * Converts an encoded state for a backup. No worker of the restored cluster holds its claim, so an
+ * active task waits again, and its interrupted attempt does not count.
+ */
 export function withoutClaim(text: string): string {
   const { claim, isReplaced, ...state } = JSON.parse(text) as TaskState;
   if (isReplaced) return JSON.stringify({ ...state, attempt: 0, isDelayed: true });

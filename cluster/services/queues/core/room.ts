@@ -1,13 +1,17 @@
 /**
- * What a queue may store as its member fills up. Workers must go on, since only they free memory, but
- * each task that fails keeps a state. Shares are of the member's memory budget.
+ * Limits what a queue stores as its member's memory fills up. Workers must keep running, since only
+ * tasks that succeed free memory. But each task that fails adds a state, so errors are first
+ * shortened, and claims are then paced. A share is a fraction of the member's memory budget.
  *
  * @module
  */
 import { utf8Length } from "../../../../kit/pure/utf8_length.ts";
 import { PORTIONS, THRESHOLDS } from "../../../store/core/thresholds.ts";
 
-/** As JSON. Such a failure takes about the room of the claim that it replaces. */
+/**
+ * A shortened error has at most this many bytes as JSON. The failed state then takes about as much
+ * memory as the claim that it replaces.
+ */
 const FULL_ERROR_BYTES = 40;
 const CUT = "…";
 
@@ -15,12 +19,20 @@ const FIRST_PAUSE_MS = 1_000;
 const MAX_PAUSE_MS = 3_600_000;
 const MAX_CREDIT = 1_024;
 
-/** Whether a failure is stored whole. @param queueShare The queue's part of `share`. */
+/**
+ * Whether a failure is stored whole. A tiny queue has not filled the member, so it keeps whole
+ * failures for longer.
+ *
+ * @param queueShare The part of `share` that the queue itself uses.
+ */
 export function keepsFailure(share: number, queueShare: number): boolean {
   return share < (queueShare < PORTIONS.tinyQueue ? THRESHOLDS.paceAllQueues : THRESHOLDS.full);
 }
 
-/** The text of an error that is not stored whole. It ends with a mark, as at least the details are missing. */
+/**
+ * Shortens the text of a failure that is not stored whole. The result always ends with an ellipsis,
+ * since at least the details are missing.
+ */
 export function shortenedError(error: string, share: number): string {
   let kept = "";
   for (const character of share < THRESHOLDS.noErrorText ? error : "") {
@@ -31,9 +43,13 @@ export function shortenedError(error: string, share: number): string {
 }
 
 /**
- * Limits the claims of a queue in one partition to what its successes pay for. Each frees more than a
- * failure takes, so a healthy queue doubles its pace with each round. Without successes, single tasks
- * probe at doubling intervals. It is not stored: a new leader begins with one probe.
+ * The pace of one queue in one partition, which keeps failing tasks from using up a member's last
+ * memory.
+ *
+ * Each claimed task costs one credit and each success earns two, since a success frees more than a
+ * failure adds. A healthy queue therefore doubles its claims with each round. Without credit,
+ * single tasks are tried at doubling intervals. The pace is not stored, so a new leader begins with
+ * one task.
  */
 export class Pace {
   /** No task is claimed before this wall time. */
@@ -41,7 +57,7 @@ export class Pace {
   #credit = 0;
   #pauseMs = FIRST_PAUSE_MS;
 
-  /** Call for each claimed task. */
+  /** Pays for one claimed task, and starts a pause if no credit is left. */
   spend(wallMs: number): void {
     if (--this.#credit > 0) return;
     this.#credit = 0;
@@ -49,7 +65,7 @@ export class Pace {
     this.#pauseMs = Math.min(2 * this.#pauseMs, MAX_PAUSE_MS);
   }
 
-  /** Call for each task that has succeeded. */
+  /** Credits one task that has succeeded, and ends any pause. */
   earn(): void {
     this.#credit = Math.min(this.#credit + 2, MAX_CREDIT);
     this.#pauseMs = FIRST_PAUSE_MS;

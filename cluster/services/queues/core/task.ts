@@ -2,29 +2,33 @@ import type { TaskCounts } from "./commands.ts";
 import type { KeyLine } from "./key_line.ts";
 import type { Claim, Suspicion } from "./records.ts";
 
-/** A task that waits is ready unless the order or a limit of its key blocks it. */
+/**
+ * The status of a task. A `waiting` task is ready unless the order or a limit of its key blocks it.
+ */
 export type TaskStatus = keyof TaskCounts;
 
-/** One task in a leader's index. */
+/** One task in a leader's index. Its data stays in the stored entry. */
 export class Task {
   readonly name: string;
   bytes: number;
   sequence: number;
-  /** When it became or becomes ready, or when it failed for good. */
+  /** The wall time at which the task became or becomes ready, or at which it failed permanently. */
   timeMs: number;
   priority: number;
   status: TaskStatus = "waiting";
   attempt: number = 0;
   claim: Claim | undefined;
-  /** Whether it was claimed since it joined the line of its key. */
+  /** Whether the task has been claimed since it joined the line of its key. */
   isStarted: boolean = false;
-  /** Whether it got new data while active, and so runs again at `timeMs`. */
+  /** Whether the task got new data while it was active, and so runs again from `timeMs` on. */
   isReplaced: boolean = false;
   suspicion: Suspicion | undefined;
   heapIndex: number = -1;
-  /** Set while it has a key and has not failed for good. */
+  /**
+   * The line of its key. A task without a key has none, nor has one that has failed permanently.
+   */
   line: KeyLine | undefined;
-  /** Its neighbours among the tasks of its key that have not started. */
+  /** Its neighbours in the line's list of tasks that have never been claimed. */
   previous: Task | undefined;
   next: Task | undefined;
 

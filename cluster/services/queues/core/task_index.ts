@@ -26,26 +26,34 @@ export class TaskIndex {
   /** The active tasks of each session. */
   readonly active: Map<number, Set<Task>> = new Map();
   readonly ready: ReadyTasks = new ReadyTasks();
-  /** The ready tasks that may have crashed a worker. They are not in `ready`. */
+  /**
+   * The ready tasks that are suspects. They are not in `ready`, so ordinary claims never meet them.
+   */
   readonly suspects: ReadyTasks = new ReadyTasks();
-  /** Of the tasks' names and data. */
+  /** The total size of the tasks' names and data. */
   bytes: number = 0;
   policy: QueuePolicy = DEFAULT_POLICY;
-  /** Set while the member's memory is nearly exhausted. */
+  /** Limits the claims. It is set only while a member's memory is nearly exhausted. */
   pace: Pace | undefined;
   readonly #read: (key: string) => string | null;
   readonly #delayed = new Heap(isOlder);
   readonly #failed = new Heap(isOlder);
-  /** The keys that only their rate limit blocks. */
+  /** The throttled keys: those that have a task to start, but have reached their rate limit. */
   readonly #throttled = new Heap(isFreeSooner);
   readonly #lines = new Map<string, KeyLine>();
-  /** The tasks that have a key. Nearly every id has just one. */
+  /**
+   * The tasks that have a key, by id. Nearly every id has just one task, which then needs no set.
+   */
   readonly #byId = new Map<string, Task | Set<Task>>();
-  /** Unset until it is read, and after that task has left. */
+  /**
+   * Caches {@link latestFailed}. It is unset until that is read, and again once the task has left.
+   */
   #latestFailed: Task | undefined;
   #activeCount = 0;
   #isPaused = false;
-  /** Of the last {@link promote}. */
+  /**
+   * The wall time of the last {@link promote}. Rate limits and the pace are judged at this time.
+   */
   #wallMs = 0;
 
   /** @param read Reads a key at the end of the log. */
@@ -59,7 +67,7 @@ export class TaskIndex {
     return { waiting: this.tasks.size - delayed - active - failed, delayed, active, failed };
   }
 
-  /** The task to claim next. */
+  /** Returns the task that a claim with this scope gets next, if there is any. */
   next(scope?: ClaimScope): Task | undefined {
     if (this.#isPaused || this.#isHeld) return undefined;
     if (scope === "ordinary") return this.ready.first;
@@ -103,7 +111,10 @@ export class TaskIndex {
     return (this.#failed.first?.timeMs ?? Infinity) + (this.policy.keepFailedMs ?? Infinity);
   }
 
-  /** Active tasks beyond a lower concurrency run on. */
+  /**
+   * Applies the queue's policy and pause. If the concurrency is lowered, the active tasks beyond it
+   * keep running.
+   */
   configure(record: QueueRecord | undefined): void {
     const before = this.policy;
     const { concurrency, ordered, rate } = this.policy = record?.policy ?? DEFAULT_POLICY;
@@ -118,14 +129,14 @@ export class TaskIndex {
     }
   }
 
-  /** The tasks with an id, whatever their keys. */
+  /** Yields the tasks with an id, whatever their keys. */
   *withId(id: string): Generator<Task> {
     const [keyless, keyed] = [this.tasks.get(id), this.#byId.get(id)];
     if (keyless !== undefined) yield keyless;
     if (keyed !== undefined) yield* keyed instanceof Set ? keyed : [keyed];
   }
 
-  /** Tasks of one key must be added in the order of their sequence numbers. */
+  /** Adds a task. The tasks of one key must be added in the order of their sequence numbers. */
   add(task: Task): void {
     this.tasks.set(task.name, task);
     this.bytes += task.bytes;
@@ -166,7 +177,10 @@ export class TaskIndex {
     this.#enter(task);
   }
 
-  /** A task keeps its place in the line of its key until it fails for good, and then rejoins at the end. */
+  /**
+   * Changes a task's status, and ends any claim on it. The task keeps its place in the line of its
+   * key until it fails permanently. If it is retried after that, it joins the line at the end.
+   */
   move(
     task: Task,
     status: Exclude<TaskStatus, "active">,
@@ -183,7 +197,7 @@ export class TaskIndex {
     this.#enter(task);
   }
 
-  /** Applies the size and priority of a replacement. */
+  /** Gives a task the size and the priority of the add that replaces it. */
   amend(task: Task, bytes: number, priority: number): void {
     this.#leave(task);
     this.bytes += bytes - task.bytes;
@@ -192,7 +206,11 @@ export class TaskIndex {
     this.#enter(task);
   }
 
-  /** Frees at most `limit` delayed tasks, and as many throttled keys, whose time has come. The stored entries need no change. */
+  /**
+   * Promotes the delayed tasks that are due to waiting, and lets throttled keys offer a task again,
+   * at most `limit` of each. It writes nothing, since a new leader derives the same from the stored
+   * times.
+   */
   promote(wallMs: number, limit: number): void {
     const delayed = this.#delayed, throttled = this.#throttled;
     this.#wallMs = wallMs;
@@ -267,7 +285,10 @@ export class TaskIndex {
     this.#readyOf(isSuspect).offer(line, task);
   }
 
-  /** Puts a key among the ready ones, the throttled ones, or neither. */
+  /**
+   * Lists a key among the ready keys, the throttled keys or neither. It runs after each change of
+   * the key's line, so a claim never has to pass over a blocked key.
+   */
   #schedule(line: KeyLine): void {
     const { concurrency = 1, rate } = this.policy;
     const task = line.candidate(concurrency);

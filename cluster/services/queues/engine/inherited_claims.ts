@@ -14,10 +14,10 @@ import { tokenOf } from "../core/records.ts";
 import type { TaskIndex } from "../core/task_index.ts";
 import { sendCommand } from "../caller/send.ts";
 
-/** An attempt, with the id of the request that claimed it. */
+/** Identifies an attempt, together with the id of the request that claimed it. */
 export type TaskClaim = readonly [name: string, id: number, token: number];
 
-/** From a leader to a session with active tasks: which of these claims it will never report. */
+/** A leader asks a member which of these claims it no longer holds, and so will never report. */
 export const ENDED_CLAIMS: Method<
   { readonly session: number; readonly claims: readonly TaskClaim[] },
   readonly TaskClaim[]
@@ -33,7 +33,10 @@ export interface InheritedClaims {
   readonly signal: AbortSignal;
 }
 
-/** Asks once a lease, until those attempts, their session or the leadership have ended. */
+/**
+ * Asks the holder about inherited claims, and releases those that it no longer holds. It asks once
+ * in each lease period, until the claims, their session or this leadership have ended.
+ */
 export async function verifyClaims(
   context: StoreContext,
   { partition, index, session, isCurrent, signal }: InheritedClaims,

@@ -49,7 +49,7 @@ import { runStep } from "../../../../kit/faults.ts";
 
 /** Timers do not follow the wall clock, so due times are checked at least this often. */
 const MAX_TIMER_MS = 1_000;
-/** A queue lets this many tasks come due in one partition and turn of the event loop. */
+/** One turn of the event loop promotes at most this many tasks of one queue in one partition. */
 const MAX_PROMOTED = 1_024;
 const RETRY_MS = 50;
 
@@ -57,13 +57,15 @@ const KIND: ProcedureKind = {
   group: TASKS,
   loadSubject: "loading tasks",
   callSubject: "a command of a queue",
-  // Workers send no command to a partition before its leader has announced a task.
+  // Workers claim only where a leader has announced tasks, so a load cannot wait for their
+  // commands.
   isEager: true,
 };
 
+/** The state of the queues in one partition that this member leads. */
 interface Led extends LedPartition {
   readonly queues: PartitionQueues;
-  /** The queues with an `expire` in flight. */
+  /** The queues for which an `expire` command is in flight. */
   readonly expiring: Set<string>;
   /** The wall time at which each queue next needs the timer, which visits only those that are due. */
   readonly timetable: Timetable;
@@ -89,7 +91,10 @@ function createLeader(context: StoreContext): QueueLeader {
 class Leader implements QueueLeader {
   readonly host: ProcedureHost<Led & Hosted>;
   readonly #context: StoreContext;
-  /** These leaders take one task in a step, since a step that took as many as it could was aborted. */
+  /**
+   * The partition leaders that claim, expire or recover only one task in a step. A leader is added
+   * when such a step was aborted, since the same step would be aborted again.
+   */
   readonly #singleStepping = new WeakSet<PartitionLeader>();
   readonly #watches: Watches;
   readonly #closed = new AbortController();
@@ -258,7 +263,10 @@ class Leader implements QueueLeader {
     return JSON.stringify(abortedResultOf(command, reportsFailure));
   }
 
-  /** If this member stops first, the next leader finds that no worker holds the claim. */
+  /**
+   * Sends a report of an aborted command again, through any outage. If this member stops first, the
+   * next leader finds that no worker holds the claim.
+   */
   async #repeat(partition: number, queue: string, report: Report): Promise<void> {
     const command = { type: "report", queue, reports: [report] } as const;
     do await pauseAtMost(this.#context.clock, RETRY_MS, this.#closed.signal); while (
@@ -275,7 +283,11 @@ class Leader implements QueueLeader {
     });
   }
 
-  /** Returns the share of the fullest member with a replica. The others report only whether their budget and their reserve are used up. */
+  /**
+   * Returns the used share of the memory budget on the fullest member with a replica. For other
+   * members it is a lower bound, since they report only whether their budget and their reserve are
+   * used up.
+   */
   #shareOf({ leader }: Led): number {
     const { usage, maxBytes } = this.#context.data.replicas;
     let share = (usage.pinnedBytes + usage.uncommittedBytes) / maxBytes;
@@ -287,11 +299,15 @@ class Leader implements QueueLeader {
     return share;
   }
 
-  /** The clock that commands are evaluated with. */
+  /** The wall time by the clock with which commands are evaluated. */
   get #wallMs(): number {
     return this.#context.data.expiryClock.wallMs;
   }
 
+  /**
+   * Applies a queue's policy to its index, tells the watches about its ready tasks, and enters its
+   * next due time in the timetable. It must follow every change of an index.
+   */
   #publish({ partition, queues, expiring, timetable, paced }: Led, queue: string): void {
     const index = queues.indexes.get(queue);
     index?.configure(queues.recordOf(queue));
@@ -306,6 +322,7 @@ class Leader implements QueueLeader {
     this.#wakeBy(dueMs);
   }
 
+  /** Makes sure that the one timer of all partitions fires by this wall time. */
   #wakeBy(dueMs: number): void {
     if (dueMs >= this.#timerDueMs || this.#closed.signal.aborted) return;
     const wallMs = this.#wallMs;
@@ -315,6 +332,7 @@ class Leader implements QueueLeader {
     this.#cancelTimer = this.#context.clock.setTimer(Math.ceil(waitMs), this.#promote);
   }
 
+  /** Promotes the tasks that have come due, and expires failed tasks whose retention has ended. */
   readonly #promote = (): void => {
     if (this.#closed.signal.aborted) return;
     const { expiryClock } = this.#context.data;
@@ -347,7 +365,7 @@ class Leader implements QueueLeader {
     if (led.expiring.has(queue)) return;
     led.expiring.add(queue);
     await sendCommand(this.#context, led.partition, { type: "expire", queue }).catch(() => {});
-    // Spaces the retries, and lets tasks that expire close together share a command.
+    // The pause spaces the retries, and lets tasks that expire close together share a command.
     await pauseAtMost(this.#context.clock, RETRY_MS, this.#closed.signal);
     led.expiring.delete(queue);
     if (led.isCurrent()) this.#publish(led, queue);

@@ -23,15 +23,15 @@ interface Led {
   readonly partition: number;
   readonly queues: PartitionQueues;
   readonly isCurrent: () => boolean;
-  /** `session queue` of each recovery in flight. */
+  /** The session and queue of each `recover` command in flight, joined by a space. */
   readonly recovering: Set<string>;
   /** The queues that have active tasks. A check visits no others. */
   readonly claimed: Map<string, TaskIndex>;
 }
 
 /**
- * Takes tasks back from workers that have exited or stalled. Its timer runs only while there are
- * claims that no session covers.
+ * Finds abandoned claims, and sends the `recover` commands that end them. Its timer runs only while
+ * there are claims that no session covers.
  */
 export class Recovery {
   readonly #context: StoreContext;
@@ -71,7 +71,7 @@ export class Recovery {
     this.#led.delete(partition);
   }
 
-  /** Call after each command. */
+  /** Notes the claims that a command has made or ended. Call it after each command. */
   executed(partition: number, command: Command): void {
     const led = this.#led.get(partition), index = led?.queues.indexes.get(command.queue);
     if (index?.active.size) led!.claimed.set(command.queue, index);
@@ -79,11 +79,14 @@ export class Recovery {
     if (command.type === "claim" && this.#statusOf(command.session) !== "live") this.#checkSoon();
   }
 
-  /** Evaluated when `recover` executes, which may be after a renewal, or at another leader. */
+  /**
+   * Whether a claim is abandoned. `recover` asks this again when it executes, since a renewal may
+   * have arrived or the leader may have changed since it was sent.
+   */
   readonly isAbandoned = (claim: Claim): boolean =>
     this.#expiry.isAbandoned(claim, this.#statusOf(claim[0]));
 
-  /** @returns The tokens of the claims that were renewed. */
+  /** Renews the claims that their attempts still hold, and returns their tokens. */
   renew(index: TaskIndex | undefined, { claims }: Renewal): readonly number[] {
     return claims.filter(([name, token]) => {
       const claim = index?.tasks.get(name)?.claim;

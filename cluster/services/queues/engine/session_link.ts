@@ -19,7 +19,7 @@ export function sessionLink(context: StoreContext): LeaderLink {
     fail,
     countersOf: (queue) => queueCountersOf(context).of(queue),
     sessionLeaseMs: local.leaseMs,
-    // A leader rejects a request once a later one of the same member shows that it was given up.
+    // A claim that was given up cannot run late: the member's next request makes leaders reject it.
     lateClaimMs: 0,
     get canClaim() {
       const { state } = context;

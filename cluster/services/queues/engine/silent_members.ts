@@ -3,13 +3,18 @@ import { trimOldest } from "../../../../kit/pure/trim_oldest.ts";
 import { NotServedError } from "../../../../transport/protocols/negotiation.ts";
 import { jsonMethod, type Method } from "../../../../transport/rpc/method.ts";
 
-/** From a leader to the address in a claim: whether the process there may have claimed under this session. */
+/**
+ * A leader asks the process at a claim's address whether it may have claimed under this session.
+ */
 export const HAS_CLAIMED: Method<number, boolean> = jsonMethod("queue.hasClaimed", "control");
 
 const PROBE_INTERVAL_MS = 500;
 const MAX_SESSIONS = 1_024;
 
-/** Detects the exits that were not announced to this member. */
+/**
+ * Detects that a silent member has exited without an announcement, as in a crash. Its claims are
+ * then abandoned at once, instead of at the end of their leases.
+ */
 export class SilentMembers {
   readonly #context: MemberContext;
   readonly #nextProbeMs = new Map<number, number>();

@@ -2,12 +2,19 @@ import type { Clock } from "../../../../kit/clock.ts";
 import type { TaskIndex } from "../core/task_index.ts";
 import type { Ready, Watch } from "../caller/method.ts";
 
-/** If the workers that were told have not claimed everything after one such interval, all are told. */
+/**
+ * A leader first tells only as many workers of a partition as it has ready tasks. Those may be busy
+ * by then, so it tells all workers if tasks are still ready after one to two of these intervals.
+ */
 const WAKE_ALL_MS = 10;
 const MAX_WATCHES = 65_536;
-/** Below the timeouts of a client's stream and of its relay, whatever the members' lease. */
+/**
+ * A watch waits at most this long, whatever the members' lease. That is below the timeouts of a
+ * client's stream and of its relay.
+ */
 export const MAX_WATCH_MS = 4_000;
 
+/** One queue of a watch that waits for its response. */
 interface Pending {
   readonly queue: string;
   readonly watches: QueueWatches;
@@ -15,14 +22,24 @@ interface Pending {
   readonly respond: () => void;
 }
 
+/** A partition in which a queue has ready tasks, and what workers have been told of it. */
 interface Announced {
-  /** Raised when the partition gets tasks, a higher priority, or another kind of task. */
+  /**
+   * A watch hears of the partition only if it knows a lower version. The version rises when the
+   * partition gets its first ready task, a higher priority, or another kind of task.
+   */
   version: number;
   readonly index: TaskIndex;
-  /** While it is `new` or `due`, no more workers hear of the partition than it has tasks. */
+  /**
+   * The timer of {@link WAKE_ALL_MS} moves this from `new` to `due` to `open`. Until it is `open`,
+   * no more workers are told of the partition than it has ready tasks.
+   */
   stage: "new" | "due" | "open";
   toldWorkers: number;
-  /** Whether a response has left it out, so that its worker needs a new version to hear of it. */
+  /**
+   * Whether a response has left the partition out. That worker now knows a higher version, so the
+   * partition needs a new one when it opens.
+   */
   isWithheld: boolean;
   priority: number;
   kinds: number;
@@ -30,19 +47,24 @@ interface Announced {
 }
 
 interface QueueWatches {
-  /** The partitions with tasks to claim. */
+  /** The partitions that have ready tasks. */
   readonly ready: Map<number, Announced>;
-  /** The longest waiting first, so that idle workers take turns. */
+  /**
+   * The watches in the order of their arrival. The first is woken first, so idle workers take
+   * turns.
+   */
   readonly pending: Set<Pending>;
   cancelWakeAll: (() => void) | undefined;
 }
 
-/** Tells workers which of this member's partitions have tasks to claim. */
+/**
+ * Holds the workers' watches, and responds when a partition that this member leads has ready tasks.
+ */
 export class Watches {
   readonly #clock: Clock;
   readonly #timeoutMs: number;
   readonly #queues = new Map<string, QueueWatches>();
-  /** Each responds to one request. */
+  /** The functions that respond to the waiting requests, each of which may watch several queues. */
   readonly #requests = new Set<(isTimeout?: boolean) => void>();
   #cancelTimeout: (() => void) | undefined;
   #version = 0;
@@ -102,7 +124,11 @@ export class Watches {
     for (const respond of this.#requests) respond(true);
   };
 
-  /** Call after each change of a queue's tasks. `undefined`: this member leads none in that partition. */
+  /**
+   * Announces or withdraws a partition's ready tasks. Call it after each change of an index.
+   *
+   * @param index It is `undefined` if the queue has no tasks there, or the leadership has ended.
+   */
   update(queue: string, partition: number, index: TaskIndex | undefined): void {
     const next = index?.next();
     if (index === undefined || next === undefined) {

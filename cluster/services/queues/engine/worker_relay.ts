@@ -28,11 +28,17 @@ const ACTION = "serve a client's worker";
 const WATCH_TIMEOUT_MS = MAX_WATCH_MS + 1_000;
 /** A worker counts in this member's metrics for this long after its heartbeat. */
 const PRESENCE_MS = 5_000;
-/** The client has given up by then. Leaders refuse a late command as if they were none, so only this ends it. */
+/**
+ * A relayed command is abandoned after this long, when its client has given up. Nothing else would
+ * end a late command: leaders refuse it as if they did not lead, so this member would keep
+ * retrying.
+ */
 const COMMAND_TIMEOUT_MS = 10_000;
 const MAX_PRESENT = 65_536;
 
-/** A client worker. */
+/**
+ * Identifies a client's worker. Its `session` is a random number that no member's session reaches.
+ */
 export interface WorkerIdentity {
   readonly queue: string;
   readonly session: number;
@@ -46,13 +52,16 @@ export type RelayRequest =
   | Watch & { readonly kind: "watch" }
   | RelayedCommand;
 
-/** The response is the leader's, or empty. */
+/** A worker's command for one partition. The response is the leader's result, or empty. */
 export interface RelayedCommand {
   readonly kind: "command";
   readonly partition: number;
   /** An encoded `WorkerCommand`. */
   readonly text: string;
-  /** With an order: the lowest sequence number that the client still waits for in this partition. */
+  /**
+   * The lowest sequence number for which the client still waits in this partition. It comes with
+   * the request's order, and lets the leader forget the results of lower numbers.
+   */
   readonly oldest?: number;
 }
 
@@ -61,7 +70,7 @@ export class WorkerRelay {
   readonly #context: StoreContext;
   readonly #timeouts: Timeouts;
   readonly #commandTimeouts: Timeouts;
-  /** Removes a worker from the count, by session. */
+  /** For the session of each counted worker, the function that removes it from the metrics. */
   readonly #present = new Map<number, () => void>();
 
   constructor(context: StoreContext) {
@@ -137,7 +146,8 @@ export class WorkerRelay {
         if (command.type === "claim") {
           return await sendCommand(context, partition, command, settings);
         }
-        // A cancel has the id of its claim. Once that is in the log, the claim has run or never will.
+        // A cancel has the sequence number of its claim. Once that number is in the log, the claim
+        // has either run or never will, so no late copy can follow the cancel.
         if (settings.request !== undefined) {
           await context.requests.run(partition, operation("acknowledge", ""), settings, () => {});
         }

@@ -6,7 +6,7 @@ import type { Logger } from "../../../../kit/logger.ts";
 import { DECLINED, type TaskRunner } from "./task_runner.ts";
 import { isUnrecoverable, UnrecoverableError } from "./unrecoverable_error.ts";
 
-/** One run of a task on this member. */
+/** One run of a task in this process, from its claim to its report. */
 export class Attempt {
   readonly partition: number;
   readonly name: string;
@@ -14,9 +14,9 @@ export class Attempt {
   readonly token: number;
   readonly #keepsResult: boolean;
   readonly #data: string;
-  /** Unset while it waits for its turn. */
+  /** The monotonic time of its start. It is unset while the attempt waits for the pacer. */
   startedMs: number | undefined;
-  /** Set for a suspect. */
+  /** The permit under which it runs, if the task is a suspect. */
   permit: Permit | undefined;
   cancelTimeout: (() => void) | undefined;
   readonly #abort: LazyAbort;
@@ -51,22 +51,22 @@ export class Attempt {
       onStart,
     );
     if (result === DECLINED) return [name, token, "released"];
-    // A handler that stops early for its signal may well return normally.
+    // A handler that stops early for its signal may return normally, although its work is not done.
     if (this.abortReason !== undefined) throw this.abortReason;
     return this.done(result);
   }
 
-  /** The report of a success, with the encoded result if that is kept. */
+  /** Returns the report of a success, with the encoded result if the queue keeps results. */
   done(result: string | undefined): Report {
     const { name, token } = this;
     return this.#keepsResult ? [name, token, "done", result!] : [name, token, "done"];
   }
 
-  /** The report of a failure. Never throws. */
+  /** Returns the report of a failure. It never throws, whatever the handler threw. */
   failed(thrown: unknown): Report {
     const failure = encodeFailure(thrown);
     if (!isUnrecoverable(thrown)) return [this.name, this.token, "failed", ...failure];
-    // Earlier releases refuse a longer report without details.
+    // Earlier releases refuse a final report without details, so it always gets some.
     const [error, details = encodeFailure(new UnrecoverableError(error))[1]!] = failure;
     return [this.name, this.token, "failed", error, details, true];
   }

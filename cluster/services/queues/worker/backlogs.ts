@@ -12,8 +12,10 @@ interface Watched {
 }
 
 /**
- * A worker's hints of where tasks wait. Leaders only ever add hints, and the worker deletes one
- * before it claims, so no order of responses loses a wake-up. A stale hint costs an empty claim.
+ * Collects a worker's hints, by keeping a watch at each leader.
+ *
+ * Responses only ever add hints, and the worker deletes a hint before it claims. No order of
+ * responses can therefore lose a wake-up, and an outdated hint costs only an empty claim.
  */
 export class Backlogs {
   /** The partitions with suspects, in the order in which they are tried. */
@@ -53,7 +55,7 @@ export class Backlogs {
     this.#hints.restore(partition, this.#host.wallMs());
   }
 
-  /** The partition to claim from. */
+  /** See {@link Hints.next}. */
   next(
     except: { has(partition: number): boolean },
   ): [partition: number, count: number] | undefined {

@@ -4,7 +4,10 @@ import type { Claimant, WorkerHost } from "./worker_host.ts";
 import type { Attempt } from "./attempt.ts";
 import { leaseExpired } from "./task_runner.ts";
 
-/** Polled, because a suspend shows only in the wall clock, which timers do not follow. */
+/**
+ * Leases are checked at least this often. One timer for a lease's end would not do, since timers do
+ * not count a suspend of the machine, which shows only in the wall clock.
+ */
 const CHECK_INTERVAL_MS = 100;
 const MAX_RENEWED = 1_024;
 
@@ -13,7 +16,7 @@ export interface LeaseKeeperOptions {
   readonly queue: string;
   readonly stalledAfterMs: number;
   readonly running: ReadonlyMap<Attempt, ClaimLease>;
-  /** Called after each check. */
+  /** The keeper calls this after each check, so the worker's own polling shares its timer. */
   readonly checked: () => void;
 }
 
@@ -33,7 +36,7 @@ export class LeaseKeeper {
     this.#core = new ClaimLeases(options.stalledAfterMs, host.link.sessionLeaseMs);
   }
 
-  /** Call when a claim request is sent. */
+  /** Starts the lease of a claim request. Call it when the request is sent. */
   open({ session, survives }: Claimant): ClaimLease {
     this.scheduleCheck();
     return this.#core.open(session, survives, this.#now());
@@ -62,7 +65,11 @@ export class LeaseKeeper {
     this.#cancelCheck?.();
   }
 
-  /** An aborted attempt is reported only when its handler ends, in case its claim survives. */
+  /**
+   * Aborts the attempts whose leases have run out, and renews those that are due. It reports
+   * nothing: a claim may have survived at its leader, and a report would then let another attempt
+   * start while the aborted handler still runs.
+   */
   readonly check = (): void => {
     const nowMs = this.#now();
     const due = new Map<number, [Attempt, ClaimLease][]>();
@@ -95,7 +102,12 @@ export class LeaseKeeper {
     this.#options.checked();
   };
 
-  /** @param batch Has all unaborted attempts of each of its leases. */
+  /**
+   * Renews claims in one partition, and aborts the attempts whose claims the leader has ended.
+   *
+   * @param batch It must have all live attempts of each of its leases, since they are renewed as
+   * one.
+   */
   async #renew(partition: number, batch: [Attempt, ClaimLease][], sentMs: number): Promise<void> {
     const { queue, running } = this.#options;
     const claims = batch.map(([{ name, token }]) => [name, token] as const);

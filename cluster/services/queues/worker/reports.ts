@@ -11,7 +11,10 @@ const MAX_UNSENT_LENGTH = 256 * 1024;
  * a report is retried until it is committed, also after the worker has closed.
  */
 export class Reports {
-  /** Reports that are neither committed nor have failed once. */
+  /**
+   * The number of reports and cancels whose first try has not ended. A closing worker waits only
+   * for these, so that an outage cannot keep it open.
+   */
   size: number = 0;
   readonly #host: WorkerHost;
   readonly #queue: string;
@@ -26,7 +29,7 @@ export class Reports {
     this.#sent = sent;
   }
 
-  /** It leaves with the next {@link flush}. */
+  /** Queues a report. It is sent with the next {@link flush} or claim, or once a batch is full. */
   add(partition: number, report: Report): void {
     const batch = this.#batches.get(partition);
     this.size++;
@@ -47,8 +50,9 @@ export class Reports {
   }
 
   /**
-   * A partition in which a claim costs nothing, since reports go there anyway. It may have the next
-   * task of the same key or producer. A task that was not completed is left to the next idle worker.
+   * Returns a partition with unsent reports, and their number. A claim can share their request, and
+   * may find the next task of the same key or producer. Partitions with a failed or released task
+   * are left out, so that such a task goes to the next idle worker.
    */
   next(
     except: { has(partition: number): boolean },
@@ -81,8 +85,9 @@ export class Reports {
   }
 
   /**
-   * Undoes a claim whose outcome is unknown. A copy of it may still be on its way, so this is
-   * repeated for as long as one can arrive, and often enough that its lease does not expire.
+   * Undoes a claim request whose outcome is unknown. A copy of the request may still be on its way.
+   * The cancel is therefore repeated for as long as one can arrive, and often enough to release its
+   * tasks before their lease expires, which would count as a crash.
    */
   async cancel(partition: number, { session, id }: Claimant, claimMs: number): Promise<void> {
     const { clock, link, stopped } = this.#host;
@@ -107,7 +112,12 @@ export class Reports {
       .then(() => this.#host.unconfirmedReports.delete(reports));
   }
 
-  /** @param first The first attempt, if it is on its way already. */
+  /**
+   * Sends a command until it is committed, or until the member or client has closed.
+   *
+   * @param count The command's part of {@link size}.
+   * @param first The response to the first try, if that was sent with a claim.
+   */
   async #send(
     partition: number,
     command: WorkerCommand,

@@ -8,7 +8,9 @@ import { callGuarded } from "../../../../kit/guard.ts";
 import type { Logger } from "../../../../kit/logger.ts";
 import type { Pacer } from "../../../../kit/scheduling/pacer.ts";
 
-/** The result of a task whose claim ended while it waited for its turn. */
+/**
+ * A runner returns this if the claim ran out while the task waited to start. The task is released.
+ */
 export const DECLINED = false;
 
 /**
@@ -28,15 +30,15 @@ export type TaskRunner = (
   onStart?: () => unknown,
 ) => Promise<string | undefined | typeof DECLINED>;
 
-/** The tasks that come from an engine on another thread. */
+/** The application thread's state for tasks that an engine on another thread has claimed. */
 export interface RelayedTasks {
-  /** Gets their signals. */
+  /** The runner keeps the signal of each task here until the task has ended. */
   readonly running: Set<Pick<Held, "signal">>;
   readonly pacer: Pacer;
   readonly holdSlots: (change: number) => void;
 }
 
-/** Wraps a user's handler. */
+/** Wraps a user's handler in a runner, which decodes the task and encodes its result. */
 export function runnerOf(
   handler: TaskHandler<unknown>,
   { wallMs, logger }: { readonly wallMs: () => number; readonly logger: Logger },
@@ -71,7 +73,10 @@ export function runnerOf(
   };
 }
 
-/** Call on the handler's thread when a task has ended. */
+/**
+ * Keeps the slot of a task that has ended from claiming while the event loop is behind. Call it on
+ * the handler's thread, whose pacer knows that.
+ */
 export function paceSlot(pacer: Pacer, holdSlots: (change: number) => void): void {
   const held = pacer.endJob();
   if (held === undefined) return;

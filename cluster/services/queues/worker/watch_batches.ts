@@ -18,10 +18,12 @@ export class WatchBatches {
   readonly #send: (watch: Watch) => Promise<Ready | null>;
   readonly #defer: (act: () => void) => void;
   readonly #tolerate: Faults["tolerate"];
-  /** The watches to repeat in this turn. */
+  /** The watches that found no task, and are repeated together in the next turn. */
   #idle: Waiting[] = [];
 
-  /** @param send Never rejects. */
+  /**
+   * @param send Sends a watch to its leader. It never rejects, and resolves to `null` on a failure.
+   */
   constructor(
     send: (watch: Watch) => Promise<Ready | null>,
     defer: (act: () => void) => void,
@@ -32,7 +34,11 @@ export class WatchBatches {
     this.#tolerate = tolerate;
   }
 
-  /** Resolves as `WATCH` does, but need not time out. It is not repeated once `signal` has aborted. */
+  /**
+   * Watches a queue at one leader, and resolves once it has ready tasks there. It resolves to
+   * `null` after a failure, and in place of a repetition once `signal` has aborted. A leader of an
+   * earlier release can also make it resolve without tasks.
+   */
   readonly watch = (watch: Watch, signal: AbortSignal): Promise<Ready | null> =>
     new Promise((resolve) => this.#request([{ watch, signal, resolve }]));
 
@@ -64,7 +70,10 @@ export class WatchBatches {
     });
   }
 
-  /** Workers of one queue never share a request, since a leader wakes them in turn. */
+  /**
+   * Repeats the idle watches in as few requests as it can. Two workers of one queue never share a
+   * request, since a leader must be able to wake one without the other.
+   */
   readonly #repeat = (): void => {
     const idle = this.#idle;
     this.#idle = [];

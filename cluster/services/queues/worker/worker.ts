@@ -1,6 +1,6 @@
 /**
- * Claims tasks for its free slots, runs them, and reports their outcomes. It claims
- * nothing ahead, so a task is active only while it runs.
+ * A worker claims tasks for its free slots, runs them, and reports their outcomes. It claims
+ * nothing in advance, so no task waits in a busy worker while another worker is idle.
  *
  * @module
  */
@@ -24,12 +24,15 @@ import type { TaskHandler } from "./task_handler.ts";
 import { usableMs } from "../../../coordination/core/timing.ts";
 import { leaseExpired, paceSlot, type TaskRunner, TaskTimeout } from "./task_runner.ts";
 
-/** A claim that takes longer gives up its slots, so that a stalled partition blocks no other. */
+/**
+ * A claim request that takes longer than this gives up its slots, so that a stalled partition does
+ * not keep the worker from the others.
+ */
 const SLOW_CLAIM_MS = 1_000;
 const CLAIM_RETRY_MS = 250;
 const LOG_INTERVAL_MS = 5_000;
 
-/** What a worker does. */
+/** The queue, handler and limits of one worker. */
 export interface WorkerSettings {
   readonly queue: string;
   readonly handler: TaskHandler<unknown>;
@@ -52,7 +55,9 @@ export class TaskWorker {
   readonly #reports: Reports;
   readonly #timeouts: Timeouts;
   readonly #running = new Map<Attempt, ClaimLease>();
-  /** At most one for each partition. */
+  /**
+   * The claim requests in flight, with the slots that they reserve. A partition has at most one.
+   */
   readonly #claims = new Map<
     number,
     { readonly id: number; slots: number; readonly sentMs: number }
@@ -100,7 +105,7 @@ export class TaskWorker {
     return this.#claims.values().map(({ id }) => id);
   }
 
-  /** Resolves as {@link close} does. */
+  /** Resolves once the worker has closed, but does not close it. */
   get closed(): Promise<void> {
     return this.#closed.promise;
   }
@@ -137,7 +142,7 @@ export class TaskWorker {
     return this.#closed.promise;
   }
 
-  /** Closes for the member's shutdown, during which no failure counts as an attempt. */
+  /** Closes the worker for a shutdown, during which a task that fails is released instead. */
   drain(): Promise<void> {
     this.#isShuttingDown = true;
     return this.close();
@@ -152,7 +157,7 @@ export class TaskWorker {
     this.#reports.flush();
   }
 
-  /** The member or client has closed, so nothing more can be reported. */
+  /** Ends the worker at once. Its member or client has closed, so nothing more can be reported. */
   stop(reason: Error): void {
     void this.close();
     this.release(reason);
@@ -172,7 +177,8 @@ export class TaskWorker {
       const hasHints = this.#backlogs.size > 0;
       const [partition, count = 0] =
         (hasHints ? this.#backlogs : this.#reports).next(this.#claims) ?? [];
-      // Behind a backlog, slots wait for the claim in flight, or claims would get ever smaller.
+      // With a large backlog, a few free slots wait for the larger claim in flight. Otherwise the
+      // requests would split into ever smaller ones.
       const isTooSmall = count > freeSlots && freeSlots < this.#claimedSlots;
       if (partition === undefined || isTooSmall) return;
       if (this.#host.isolation.holdsClaim(this.#host.clock.now())) {
@@ -218,7 +224,7 @@ export class TaskWorker {
     } as const;
     try {
       const response = await this.#reports.sendWithClaim(partition, command);
-      // With no `await` between, or another claim could take the slots.
+      // No `await` may separate these two calls, or another claim could take the freed slots.
       this.#freeSlotsOf(claim);
       this.#claimed(partition, lease, response!.split("\n"), permit);
     } catch (error) {
@@ -335,7 +341,10 @@ export class TaskWorker {
     this.#updateSoon();
   }
 
-  /** A suspect stays isolated until its report is committed, or the next crash would count against it. */
+  /**
+   * Reports an attempt. A suspect keeps its permit until its report is committed: its claim is
+   * still stored until then, so a crash that another task caused would count against it.
+   */
   #report(partition: number, report: Report, permit: Permit | undefined): void {
     if (permit === undefined) return this.#reports.add(partition, report);
     this.#reports.commit(partition, report).then(() => {
@@ -344,7 +353,10 @@ export class TaskWorker {
     }).catch(this.#host.fail);
   }
 
-  /** Tasks that end in one turn share a report and a claim. */
+  /**
+   * Defers {@link update}, so that the tasks that end in one turn share a report and a claim
+   * request.
+   */
   #updateSoon(): void {
     if (this.#isUpdateDue) return;
     this.#isUpdateDue = true;

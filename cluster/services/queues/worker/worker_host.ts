@@ -20,7 +20,7 @@ export interface Claimant {
   readonly session: number;
   readonly id: number;
   readonly survives: Survival;
-  /** A member's address. */
+  /** The address of a member, at which leaders can check that it still runs. A client has none. */
   readonly addr?: string | undefined;
 }
 
@@ -30,7 +30,7 @@ export type WorkerProcess = Pick<
   "clock" | "wallMs" | "defer" | "logger" | "application" | "pacer"
 >;
 
-/** The surroundings of one worker. Members and clients differ only in `link`. */
+/** Everything that a worker needs from its process. Members and clients differ only in `link`. */
 export interface WorkerHost extends WorkerProcess, Pick<LeaderLink, "fail"> {
   readonly link: LeaderLink;
   /** Aborts when the member or client has closed, after which nothing can be sent. */
@@ -54,9 +54,12 @@ export interface LeaderLink {
   readonly lateClaimMs: number;
   /** The sessions of the members that lead partitions. A change makes a new array. */
   readonly leaders: readonly number[];
-  /** Gets an error that is a bug in the worker. It stops a member, and a client logs it. */
+  /** Handles an error that is a bug in the worker. A member stops, and a client logs it. */
   readonly fail: (error: unknown) => void;
-  /** Starts the work that the link does until `closing` aborts. It calls `changed` when `leaders` has. */
+  /**
+   * Starts the link's background work, which lasts until `closing` aborts. The link calls `changed`
+   * whenever `leaders` has changed.
+   */
   open?(closing: AbortSignal, changed: () => void): void;
   /** Returns a queue's counters. A client has none, since the member that relays for it counts. */
   countersOf?(queue: string): QueueCounters;
