@@ -1,6 +1,7 @@
 /**
  * `deno task bench:dedicated [deno|bun|node]…`: one client of three dedicated members, beside ioredis on one `redis-server`
  * without replicas or persistence. The route is that of `bench:requests`, with the default limiter and 300 visitors.
+ * `large` reads one value of 100 kB again and again. `distinct` reads 200 of them in turn, so that each must be decoded.
  *
  * Both sides stay running and take turns in slices of 400 ms. Each figure is the median of three rounds, after three that
  * warm up. A runtime takes about a minute.
@@ -24,7 +25,10 @@ const RUNTIMES = ["deno", "bun", "node"];
 const SLICE_MS = 400;
 const TURNS = 2;
 /** Each kind of work, with its number of callers. */
-const WORK = [["get", 50], ["get", 1], ["large", 4], ["set", 50], ["route", 60]] as const;
+const WORK = [["get", 50], ["get", 1], ["large", 4], ["distinct", 4], ["set", 50], [
+  "route",
+  60,
+]] as const;
 
 help(import.meta.url);
 if (!Deno.args.every((name) => RUNTIMES.includes(name))) {
@@ -48,6 +52,7 @@ async function measure(name: RuntimeName): Promise<void> {
   async function startSide(env: Record<string, string>) {
     const { programs: [program], ports: [port] } = await start(1, env);
     await program!.call("fill");
+    await program!.call("fillDistinct");
     const connections: Connection[] = [];
     const crowd = new Crowd(300);
     return async (work: string, callers: number): Promise<Timing> => {

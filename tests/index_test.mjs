@@ -176,6 +176,7 @@ import "../cluster/start/port_test.ts";
 import "../cluster/start/sandbox_test.ts";
 import "../cluster/start/start_step_test.ts";
 import "../cluster/store/call_order_test.ts";
+import "../cluster/store/caller/decoded_values_test.ts";
 import "../cluster/store/caller/failures_test.ts";
 import "../cluster/store/caller/key_index_test.ts";
 import "../cluster/store/caller/operations_test.ts";

@@ -20,6 +20,8 @@ const LARGE = Array.from(
   { length: 1_000 },
   (_, id) => ({ id, title: "t".repeat(60), tags: ["a", "b"] }),
 );
+/** It is more than a client keeps decoded. */
+const DISTINCT_VALUES = 200;
 const { PORT, REDIS_URL, LIMITER, CLUSTER_ENDPOINTS, CK_SECRET, CK_LISTEN } = process.env;
 
 interface Backend {
@@ -88,10 +90,12 @@ function renderSoon(): void {
 }
 
 const anySession = () => `session:${Math.floor(Math.random() * ENTRIES)}`;
+let reads = 0;
 const WORK = {
   get: () => get(anySession()),
   set: () => set(anySession(), SESSION),
   large: () => get("large"),
+  distinct: () => get(`large:${reads++ % DISTINCT_VALUES}`),
 };
 
 serveCalls({
@@ -103,5 +107,8 @@ serveCalls({
       await set(`session:${i}`, SESSION);
       await set(`page:${i}`, { title: "t".repeat(200) });
     })).then(() => set("large", LARGE)),
+  async fillDistinct() {
+    for (let i = 0; i < DISTINCT_VALUES; i++) await set(`large:${i}`, LARGE);
+  },
   render: (isOn: boolean) => isOn ? renderSoon() : clearTimeout(timer),
 });

@@ -77,13 +77,13 @@ function sharedMethodsOf<V>(
     async get(key, options = NO_OPTIONS) {
       calls.enter(options, READ_OPTIONS);
       const read = calls.read(key, options);
-      return decode<V>(("text" in read ? read : await read).text);
+      return calls.decodeRead<V>(key, ("text" in read ? read : await read).text);
     },
     async entry(key, options = NO_OPTIONS) {
       calls.enter(options, READ_OPTIONS);
       const read = calls.read(key, options);
       const { text, expiresAtMs } = "text" in read ? read : await read;
-      return text === null ? undefined : entryOf(decode<V>(text)!, expiresAtMs);
+      return text === null ? undefined : entryOf(calls.decodeRead<V>(key, text)!, expiresAtMs);
     },
     set: (key, value, options: WriteOptions & { readonly [IF_EXISTS]?: boolean } = NO_OPTIONS) =>
       value === undefined

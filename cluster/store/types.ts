@@ -102,7 +102,7 @@ export interface StoreEntry<V> {
  * ```
  */
 export interface Store<V> {
-  /** Reads a frozen copy of a value; `undefined` if there is none. */
+  /** Reads a frozen copy of a value, which other reads may share; `undefined` if there is none. */
   get(key: string, options?: ReadOptions): Promise<V | undefined>;
   /** Reads a value with its expiry time. */
   entry(key: string, options?: ReadOptions): Promise<StoreEntry<V> | undefined>;

@@ -12,6 +12,7 @@ import {
   warnOfUnknown,
   warnOnce,
 } from "./arguments.ts";
+import { DecodedValues } from "./decoded_values.ts";
 import { restoring } from "./failures.ts";
 import { SingleFlight } from "./get_or_set.ts";
 import { delivered, type StoreHost } from "./member.ts";
@@ -34,6 +35,7 @@ import type { Listing } from "./prefix_calls.ts";
 import type { ComponentKey } from "../../coordination/components.ts";
 
 const STORE_FLIGHTS: ComponentKey<SingleFlight> = { name: "store flights" };
+const DECODED_VALUES: ComponentKey<DecodedValues> = { name: "decoded values" };
 
 export const NO_OPTIONS: Readonly<Record<never, never>> = Object.freeze({});
 export const READ_OPTIONS: readonly string[] = ["from", "signal"];
@@ -85,6 +87,7 @@ export class StoreCalls {
   /** Every method of the handle can reach this. */
   policy: PolicyHandle | undefined;
   #engine: Caller | undefined;
+  #decoded!: DecodedValues;
 
   constructor(name: string, ttlMs: number, host: StoreHost<Caller>) {
     checkName("its name", name);
@@ -99,7 +102,10 @@ export class StoreCalls {
   /** @param method Given for a method that needs protocol 2. */
   enter(options: unknown, known: readonly string[], method?: string): Caller {
     const context = this.#host.running(known === WRITE_OPTIONS ? "write" : "read");
-    if (context !== this.#engine) this.stores = (this.#engine = context).connect(STORES);
+    if (context !== this.#engine) {
+      this.stores = (this.#engine = context).connect(STORES);
+      this.#decoded = context.components.get(DECODED_VALUES, () => new DecodedValues());
+    }
     if (options !== NO_OPTIONS) warnOfUnknown(context, options, known);
     if (method !== undefined && !hasFeature(context.data, "storeOperations")) {
       throw upgradePending(context.state, `call ${method}()`, "storeOperations");
@@ -137,6 +143,11 @@ export class StoreCalls {
       settings,
     );
     return "text" in read ? this.#inTurn(read, signal) : this.deliver(read, signal);
+  }
+
+  /** Decodes the result of {@link read}. */
+  decodeRead<V>(key: string, text: string | null): V | undefined {
+    return text === null ? undefined : this.#decoded.decode(this.namespace, key, text) as V;
   }
 
   /** One step of a listing. */
@@ -240,7 +251,7 @@ export class StoreCalls {
     const context = this.enter(options, ["ttlMs", ...READ_OPTIONS], "getOrSet");
     const ttlMs = this.#ttlOf(context, options.ttlMs);
     const { text } = await this.read(key, options);
-    if (text !== null) return decode<V>(text)!;
+    if (text !== null) return this.decodeRead<V>(key, text)!;
     const loading = context.components.get(
       STORE_FLIGHTS,
       () => new SingleFlight(context, this.#host.waiting),
