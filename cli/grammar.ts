@@ -93,6 +93,11 @@ const DEFINITIONS = {
     help: "show stores, object kinds and each member's memory",
     options: ["prefix", ...SECRET_OPTIONS],
   },
+  policies: {
+    help: "list the policies of stores and queues, or drop an unused one",
+    rest: "[drop TYPE NAME]",
+    options: ["prefix", ...SECRET_OPTIONS],
+  },
   get: {
     help: "print a value",
     argument: "STORE KEY",

@@ -67,6 +67,26 @@ describe("the operator's commands", needs("net", "read", "write", "run", "env", 
     ]);
   });
 
+  it("list policies, and drop one that is not in use", SLOW, async () => {
+    await using cluster = await join({ secret: "s" });
+    await cluster.store(ODD, { evict: "lru" }).set("k", 1);
+    await queue(cluster, "mail", { perKey: { concurrency: 2 } }).stats();
+    const [{ out }, { err }] = await Promise.all([
+      run(0, cluster, ["policies"]),
+      run(1, cluster, ["policies", "drop", "store", ODD]),
+      run(2, cluster, ["policies", "drop", "mail"]),
+    ]);
+    assertMatch(
+      out,
+      /\nqueue +mail +reclaimable +\{"perKey":\{"concurrency":2\}\}\nstore .* in use /,
+    );
+    assertStringIncludes(out, ESCAPED);
+    assertStringIncludes(err, "clear it first");
+    await run(0, cluster, ["policies", "drop", "queue", "mail"]);
+    const { inventory } = await (await fetch(`http://${cluster.self.addr}/cluster/status`)).json();
+    assertEquals(inventory.policies, { stores: 1, queues: 0, limit: 1_024 });
+  });
+
   it("list and pause queues, and show, retry and remove failed tasks", SLOW, async () => {
     await using cluster = await join({ secret: "s" });
     const mail = queue(cluster, "<i>mail");

@@ -18,6 +18,7 @@ const LOADERS: Readonly<Record<CommandName, () => Promise<Handler>>> = {
   queues: async () => (await import("./commands/queues.ts")).queues,
   locks: async () => (await import("./commands/inventory.ts")).locks,
   stores: async () => (await import("./commands/inventory.ts")).stores,
+  policies: async () => (await import("./commands/policies.ts")).policies,
   get: async () => (await import("./commands/data.ts")).get,
   keys: async () => (await import("./commands/data.ts")).keys,
   objects: async () => (await import("./commands/data.ts")).objects,

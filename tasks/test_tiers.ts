@@ -39,7 +39,7 @@ const SLOW: readonly RegExp[] = [
   /^shard\/(bundle|movement_laws|plain_kernel)_test/,
   /^sim\/(cluster|objects|planted|protocols)\//,
   /^sim\/campaign\/(campaign|churn|determinism|shrink)_test/,
-  /^cluster\/(store\/(guarantees|wal\/(rollback|short_log))|member\/backup\/(backup|large)|coordination\/raft\/original)_test/,
+  /^cluster\/(store\/(guarantees|policies|wal\/(rollback|short_log))|member\/backup\/(backup|large)|coordination\/raft\/original)_test/,
   /^tasks\/(sim\/main|usage|runtimes)_test/,
   /^tests\/(cluster|cluster_members|docs|draining|monitoring|readme|recipes|sharded_cache|size_limits|interop\/driver)_test/,
   /^transport\/(tests\/http2\w*|http1\/conformance|server\/(listen_faults|limits|shutdown))_test/,

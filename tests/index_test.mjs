@@ -42,6 +42,7 @@ import "../cluster/coordination/core/levels_test.ts";
 import "../cluster/coordination/core/reducer/adding_test.ts";
 import "../cluster/coordination/core/reducer/invariants_test.ts";
 import "../cluster/coordination/core/reducer/order_test.ts";
+import "../cluster/coordination/core/reducer/policies_test.ts";
 import "../cluster/coordination/core/reducer/reduce_test.ts";
 import "../cluster/coordination/core/reducer/stores_test.ts";
 import "../cluster/coordination/core/replicas/displaced_test.ts";
@@ -615,6 +616,7 @@ for (
     "cluster/store/memory/budget_test.ts",
     "cluster/store/memory/zones_test.ts",
     "cluster/store/operations_test.ts",
+    "cluster/store/policies_test.ts",
     "cluster/store/processes_test.ts",
     "cluster/store/server/distant_join_test.ts",
     "cluster/store/server/expiry_clock_test.ts",

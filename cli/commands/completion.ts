@@ -74,6 +74,8 @@ async function candidates(
   const previous = /^--(.+)/.exec(before.at(-1) ?? "")?.[1] ?? "";
   const signature = name === "clear"
     ? `TYPE ${rest[0]?.toUpperCase()}`
+    : name === "policies"
+    ? `DROP OWNER ${rest[1]?.toUpperCase()}`
     : SIGNATURES.get(name) ?? command?.argument;
   const names = async (list: "jobs" | "stores" | "kinds" | "queues" | "bullmqQueues") =>
     (await new Remote(invocation).status()).inventory?.[list]?.map((one) => one.name) ?? [];
@@ -90,6 +92,10 @@ async function candidates(
       return await names("bullmqQueues");
     case "TYPE":
       return CLEAR_TARGETS;
+    case "DROP":
+      return ["drop"];
+    case "OWNER":
+      return ["store", "queue"];
     case "STORE":
       return await names("stores");
     case "KIND":

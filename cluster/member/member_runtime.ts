@@ -13,6 +13,7 @@ import { ADMIN, adminOf } from "./admin_endpoint.ts";
 import { Backups } from "./backup/backups.ts";
 import { StoredFormats } from "./backup/stored_formats.ts";
 import { LocalInventory } from "./monitoring/inventory/local.ts";
+import { type PolicyCommands, servePolicies } from "./operator/policies.ts";
 import { ClientRelay } from "./relay/client_relay.ts";
 import { type ClusterHealth, failedHealth } from "./monitoring/health.ts";
 import { memberPacer } from "./monitoring/overload.ts";
@@ -77,6 +78,7 @@ export class MemberRuntime implements DataContext, MemberEngine {
   readonly backups: Backups;
   readonly inventory: LocalInventory;
   readonly clients: ClientRelay;
+  readonly policies: PolicyCommands;
   readonly persistence: Persistence;
   readonly unencryptedConnections: () => number;
   readonly soleReplicas: SoleReplicas = new SoleReplicas(this);
@@ -213,6 +215,7 @@ export class MemberRuntime implements DataContext, MemberEngine {
     this.inventory = new LocalInventory(this, services);
     this.clients = new ClientRelay(this, services, options.clients);
     this.rpc.respond(PAGE, (request) => this.sender.handle(request));
+    this.policies = servePolicies(this);
     for (const service of services) service.servePeers?.(this);
     driver.healthStatus = this.health.status;
   }

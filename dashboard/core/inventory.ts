@@ -134,6 +134,8 @@ export interface Inventory {
   readonly queues: readonly QueueStatus[];
   /** Those that need attention first. Members before 0.5.0 leave it out. */
   readonly bullmqQueues?: readonly BullmqQueueStatus[] | undefined;
+  /** How many stores and queues have a policy, and the limit of each number. Members before 0.8.0 leave it out. */
+  readonly policies?: Readonly<Record<"stores" | "queues" | "limit", number>> | undefined;
   readonly memory: readonly MemoryStatus[];
   /** The oldest first. */
   readonly traffic: readonly TrafficSample[];

@@ -365,7 +365,8 @@ describe("a client with the secret", needs("net", "env", "sys"), () => {
     proxy.route(next.self.addr);
     proxy.reset();
     await far.queue("lost").add(1);
-    assertEquals(internalsOf(next, "test").running("test").state.queues, [
+    const { queues } = internalsOf(next, "test").running("test").state;
+    assertEquals(queues.map(({ name, policy }) => ({ name, policy })), [
       { name: "newer", policy: { keepResultMs: 2 } },
       { name: "lost", policy: { keepResultMs: 1 } },
     ]);

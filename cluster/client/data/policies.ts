@@ -20,12 +20,12 @@ type RequestOf = (declaration: Declaration<never>, ifAbsent: boolean) => Request
 export class ClientPolicies {
   readonly stores: Declarations<DeclaredPolicy> = new Declarations({
     commit: async (declaration) => {
-      const request = this.#storeRequest(declaration, false);
+      const request = this.#storeRequest(declaration, declaration.version > 0);
       const clusterId = this.#session.link?.clusterId ??
         (await this.#session.request({ type: "ready" })).value;
       // Such a member gets the policy with each call instead.
       if (clusterId === "") throw new TypeError("Cannot declare a policy at release 0.6.0");
-      await this.#commit(declaration, request);
+      return await this.#commit(declaration, request);
     },
     holdsCalls: () => hasFeature(this.#session.link?.routing ?? {}, "clientOperations"),
   });
@@ -55,7 +55,7 @@ export class ClientPolicies {
     const declarations = new Declarations<Policy>({
       commit: async (declaration, previous) => {
         if (previous !== undefined) await previous;
-        await this.#commit(declaration, requestOf(declaration, false));
+        return await this.#commit(declaration, requestOf(declaration, declaration.version > 0));
       },
       holdsCalls: () => true,
     });
@@ -89,8 +89,10 @@ export class ClientPolicies {
   }
 
   async #restoreOne(link: Link, declaration: Declaration, request: Request): Promise<void> {
+    const { policy } = declaration;
     try {
-      valueOf(await link.request(request, true));
+      const version = Number(valueOf(await link.request(request, true)));
+      if (declaration.policy === policy && declaration.isInForce) declaration.version = version;
     } catch (error) {
       if ((error as ClusterError).reason !== "tooLarge") throw error;
       // The next call with this policy reports it, and the others are not held up.
@@ -99,17 +101,27 @@ export class ClientPolicies {
     this.#clusterIds.set(declaration, link.clusterId);
   }
 
-  async #commit(declaration: object, request: Request): Promise<void> {
-    await this.#session.request(request, {
+  /** Members of release 0.7.0 and earlier respond with an empty string, and so with version 0. */
+  async #commit(declaration: object, request: Request): Promise<number> {
+    const { value } = await this.#session.request(request, {
       // Release 0.6.0 names no cluster, so any later one may be new.
       served: ({ clusterId }) => this.#clusterIds.set(declaration, clusterId || "unknown"),
     });
+    return Number(value);
   }
 
   #storeRequest(declaration: Declaration<DeclaredPolicy>, ifAbsent: boolean): Request {
-    const { name: store, policy } = declaration;
+    const { name: store, policy, version: declaredVersion } = declaration;
     const isFirst = !this.#clusterIds.has(declaration);
     if (isFirst) this.#clusterIds.set(declaration, "");
-    return { type: "storePolicy", store, policy, ifAbsent, isFirst, order: this.#order.next() };
+    return {
+      type: "storePolicy",
+      store,
+      policy,
+      ifAbsent,
+      isFirst,
+      declaredVersion,
+      order: this.#order.next(),
+    };
   }
 }

@@ -5,6 +5,7 @@
  */
 import { isRequestOrder } from "../../../kit/pure/request_order.ts";
 import { isProtocolRange } from "../core/levels.ts";
+import { MAX_POLICIES } from "../core/reducer/policies.ts";
 import { isQueuePolicy } from "../core/reducer/queues.ts";
 import { MAX_QUOTAS } from "../core/replicas/partition_sizes.ts";
 
@@ -103,11 +104,20 @@ const isCommand = byType({
     evict: isFlag,
     maxBytes: optional(isCount),
     persist: optional(isFlag),
+    declaredVersion: optional(isCount),
   }),
   configureQueue: shape({
     name: isString,
     policy: optional(isQueuePolicy),
     paused: optional(isFlag),
+    declaredVersion: optional(isCount),
+  }),
+  reclaimPolicies: shape({
+    kind: (value) => value === "stores" || value === "queues",
+    names: listOf(isString, MAX_POLICIES),
+    step: (value) => ["mark", "force", "keep", "drop"].includes(value as string),
+    surveyedVersion: optional(isCount),
+    cluster: optional(isString),
   }),
   persisted: shape({ epochs: listOf(pairOf(isCount, isCount)) }),
   advance: shape({ past: (value) => isCount(value) && (value as number) < 2 ** 52 }),

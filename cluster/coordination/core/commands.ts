@@ -5,7 +5,16 @@
  * @module
  */
 import type { RequestOrder } from "../../../kit/pure/request_order.ts";
-import type { MemberId, Move, Profile, Quarantine, QueuePolicy, StoreRecord } from "./state.ts";
+import type {
+  MemberId,
+  Move,
+  PolicyKind,
+  PolicyVersions,
+  Profile,
+  Quarantine,
+  QueuePolicy,
+  StoreRecord,
+} from "./state.ts";
 
 /**
  * The leader for a leaderless partition. Ignored if it has one by then, or the member is
@@ -182,8 +191,26 @@ export interface BeginStores {
   readonly epochs: readonly (readonly [partition: number, epoch: number])[];
 }
 
+/** A command that may carry the declaration of a process which restores its policies. */
+export interface Declared {
+  /** 0 for a new declaration; otherwise the version of the one that it restores. Ignored below level 8. */
+  readonly declaredVersion?: number | undefined;
+}
+
+/** One step of reclaiming policies. Needs level 8. */
+export interface ReclaimPolicies {
+  readonly type: "reclaimPolicies";
+  readonly kind: PolicyKind;
+  readonly names: readonly string[];
+  /** `force` also marks the policies that only an operator may drop. `keep` removes marks. */
+  readonly step: "mark" | "force" | "keep" | "drop";
+  /** With `drop`: all leaders had this version of this cluster's state when they found no data. */
+  readonly surveyedVersion?: number;
+  readonly cluster?: string;
+}
+
 /** Sets a store's policy, or removes it if it has neither `evict` nor `maxBytes`. Needs level 2. */
-export interface ConfigureStore extends StoreRecord, Ordered {
+export interface ConfigureStore extends Omit<StoreRecord, keyof PolicyVersions>, Declared, Ordered {
   readonly type: "configureStore";
   /** Only `persist` changes. This and `persist` need level 3. */
   readonly keepsLimits?: true;
@@ -192,7 +219,7 @@ export interface ConfigureStore extends StoreRecord, Ordered {
 }
 
 /** Changes a queue's record. An absent field stays as it is. Needs level 3. */
-export interface ConfigureQueue extends Ordered {
+export interface ConfigureQueue extends Declared, Ordered {
   readonly type: "configureQueue";
   readonly name: string;
   readonly policy?: QueuePolicy;
@@ -282,6 +309,7 @@ export type Command =
   | LimitZone
   | BeginPersistence
   | MarkPersisted
+  | ReclaimPolicies
   | ConfigureQueue
   | ConfigureStore;
 

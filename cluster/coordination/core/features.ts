@@ -136,6 +136,8 @@ const LEVELS = {
   requestOrder: 8,
   /** The runs of a partition share one sequence of tokens, so a member can forget the last run of a disposed job. */
   retiredRuns: 8,
+  /** Idle policies are reclaimed, and a write names the declaration that its leader must have. */
+  reclaimedPolicies: 8,
   /** The operation `swapWithTtl`, with which an update replaces the TTL. */
   updateTtl: 8,
   /** Heads in PostgreSQL move to rows whose key changes, so that a held snapshot does not slow writes down. */

@@ -41,6 +41,7 @@ const COMMAND_FEATURES: Readonly<Record<Command["type"], Feature>> = Object.free
   revoked: "readLeases",
   configureQueue: "queuePolicies",
   limitZone: "zoneLimits",
+  reclaimPolicies: "reclaimedPolicies",
 });
 
 /** The cluster's protocol level. With `gossip()` it follows the known members, and can fall. */

@@ -189,8 +189,22 @@ export interface SettingRecord {
   readonly version: number;
 }
 
+/** What allows a policy to be reclaimed and restored. Needs level 8. */
+export interface PolicyVersions {
+  /** The version that first committed it. It is absent if a process that cannot restore it may rely on it. */
+  readonly declaredVersion?: number;
+  /** It has been restored, and not declared since. */
+  readonly isRestored?: true;
+  /** It is about to be reclaimed: leaders that have this version accept no write of its name. */
+  readonly markedVersion?: number;
+}
+
+/** The fields of the state that hold policies. */
+export type PolicyKind = "stores" | "queues";
+export type PolicyRecord = StoreRecord | QueueRecord;
+
 /** A store's memory policy. */
-export interface StoreRecord {
+export interface StoreRecord extends PolicyVersions {
   readonly name: string;
   /** Whether its entries may be evicted. */
   readonly evict: boolean;
@@ -215,7 +229,7 @@ export interface QueuePolicy {
 }
 
 /** A queue that has a policy or is paused. Needs level 3. */
-export interface QueueRecord {
+export interface QueueRecord extends PolicyVersions {
   readonly name: string;
   readonly policy: QueuePolicy;
   readonly paused?: true;
@@ -307,6 +321,15 @@ export const NO_STATE: State = Object.freeze({
 /** Whether a database holds the entries of a store with this policy. */
 export function isPersistedStore(policy: StoreRecord | undefined): boolean {
   return policy?.persist ?? !policy?.evict;
+}
+
+/** Finds the record of a store or queue. */
+export function policyNamed<Kind extends PolicyKind>(
+  state: State,
+  kind: Kind,
+  name: string,
+): NonNullable<State[Kind]>[number] | undefined {
+  return (state[kind] as readonly PolicyRecord[] | undefined)?.find((one) => one.name === name);
 }
 
 /** Finds a member by name. */

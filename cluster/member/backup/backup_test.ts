@@ -67,10 +67,12 @@ describe("backup() and restore()", () => {
     await x.restore(streamOf(bytes));
     assertEquals(await listed(y.store("s")), await listed(a.store("s")));
     assertEquals(await y.store("cache").entry("k"), await a.store("cache").entry("k"));
-    assertEquals([y.setting("limit").value, runtimeOf(y).state.stores], [
-      7n,
-      runtimeOf(a).state.stores,
-    ]);
+    const policiesOf = (member) =>
+      runtimeOf(member).state.stores.map((one) => ({
+        ...one,
+        declaredVersion: one.declaredVersion > 0,
+      }));
+    assertEquals([y.setting("limit").value, policiesOf(y)], [7n, policiesOf(a)]);
     assertEquals(await restored.get("bob").item(), "bob's tea");
     assert(done > 0 && (await once(y, "report", "* * * * * *", () => {}).stats()).done >= done);
     assert(await exclusive(y, "lock", ({ token }) => token, { ifAvailable: true }) > 2 ** 50);

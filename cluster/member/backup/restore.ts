@@ -11,6 +11,8 @@ import { hasFeature, levelFor } from "../../coordination/core/features.ts";
 import type { QueueRecord, StoreRecord } from "../../coordination/core/state.ts";
 import { ClusterError } from "../../coordination/errors.ts";
 import { partitioner } from "../../coordination/placement/mod.ts";
+import type { Declared } from "../../coordination/core/commands.ts";
+import { NEW_DECLARATION } from "../../coordination/core/reducer/policies.ts";
 import { featureOfPolicy } from "../../coordination/core/reducer/queues.ts";
 import { upgradePending } from "../../coordination/protocol.ts";
 import { listed } from "../../../kit/pure/words.ts";
@@ -161,20 +163,27 @@ export class Restore {
   }
 
   async #configure(policies: readonly StoreRecord[]): Promise<void> {
-    for (const { name, evict, maxBytes, persist } of policies) {
+    for (const { name, evict, maxBytes, persist, declaredVersion } of policies) {
       const policy = {
         name,
         evict,
         ...(maxBytes !== undefined && { maxBytes }),
         ...(typeof persist === "boolean" && { persist }),
+        ...declaredAgain(declaredVersion),
       };
       await this.#context.propose({ type: "configureStore", ...policy });
     }
   }
 
   async #configureQueues(queues: readonly QueueRecord[]): Promise<void> {
-    for (const { name, policy, paused } of queues) {
-      const command = { type: "configureQueue", name, policy, ...(paused && { paused }) } as const;
+    for (const { name, policy, paused, declaredVersion } of queues) {
+      const command = {
+        type: "configureQueue",
+        name,
+        policy,
+        ...(paused && { paused }),
+        ...declaredAgain(declaredVersion),
+      } as const;
       if ((await this.#context.propose(command)).done) continue;
       throw new ClusterError(
         "tooLarge",
@@ -291,4 +300,9 @@ function checkedPlacementKey(formats: StoredFormats, key: string): string {
     // Reported below.
   }
   throw damaged("it has an entry of an unknown kind");
+}
+
+/** A policy that the source could reclaim stays so, under a version of this cluster. */
+function declaredAgain(version: number | undefined): Declared {
+  return version === undefined ? {} : { declaredVersion: NEW_DECLARATION };
 }

@@ -61,6 +61,18 @@ export const ADMIN_OPERATIONS: Readonly<Record<string, AdminOperation>> = {
     },
   },
   .../* @__PURE__ */ ofService("/pause-queue", ["queue", "paused"]),
+  "/policies": { fields: [], run: (_, __, ___, runtime) => runtime!.policies.list() },
+  "/drop-policy": {
+    fields: ["store", "queue"],
+    run(_, { store, queue }, __, runtime) {
+      const [field, name] = queue === undefined ? ["store", store] : ["queue", queue];
+      if (queue !== undefined && store !== undefined) {
+        refuseField("store", "left out beside 'queue'", store);
+      }
+      if (typeof name !== "string") refuseField(field, `the name of a ${field}`, name);
+      return runtime!.policies.drop(queue === undefined ? "stores" : "queues", name);
+    },
+  },
   "/recover": { fields: [], run: (cluster, _, signal) => cluster.recover({ signal }) },
 };
 

@@ -3,6 +3,7 @@ import { assertConsensus } from "../../coordination/coordination.ts";
 import { ClusterError } from "../../coordination/errors.ts";
 import { isRequestOrder } from "../../../kit/pure/request_order.ts";
 import { StoppedError } from "../../../kit/stopped_error.ts";
+import { declaredBy } from "./declared.ts";
 import { checkName, checkPolicy, type StorePolicyOptions } from "../../store/caller/arguments.ts";
 import { commitPolicy } from "../../store/caller/policy.ts";
 import type { Connection } from "../../../transport/rpc/connection.ts";
@@ -127,8 +128,7 @@ export class ClientRelay {
         return { type: "result", value: this.#context.state.cluster, status };
       }
       case "storePolicy":
-        await this.#declarePolicy(request);
-        return DONE;
+        return { type: "result", value: String(await this.#declarePolicy(request)) };
       case "timedOut": {
         const text = `A client reports: ${String(request.message).slice(0, MAX_REPORT_LENGTH)}`;
         this.#context.monitor.raise("client timeouts", text);
@@ -145,18 +145,22 @@ export class ClientRelay {
   }
 
   async #declarePolicy(
-    { store, policy, ifAbsent, isFirst = false, order }: ClientRequest & {
+    { store, policy, ifAbsent, isFirst = false, order, declaredVersion }: ClientRequest & {
       readonly type: "storePolicy";
     },
-  ): Promise<void> {
+  ): Promise<number> {
     const context = this.#context;
     checkName("its name", store);
     checkPolicy(policy as StorePolicyOptions);
-    if (ifAbsent && context.state.stores?.some(({ name }) => name === store)) return;
-    await context.calls.run(
+    const declared = declaredBy(context.state, declaredVersion, ifAbsent);
+    const isKept = ifAbsent && declared.declaredVersion === undefined &&
+      context.state.stores?.some(({ name }) => name === store);
+    if (isKept) return 0;
+    const origin = { ...declared, order, isFirst };
+    return await context.calls.run(
       "configure a store",
       {},
-      () => commitPolicy(context, store, policy, order && { order, isFirst }),
+      () => commitPolicy(context, store, policy, origin),
     );
   }
 }

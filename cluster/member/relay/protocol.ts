@@ -70,14 +70,15 @@ export type ClientRequest = RequestBody & ServiceRequest;
 type RequestBody =
   /** The result is the cluster's id. Up to release 0.6.0 it is empty, and `follow` is ignored. */
   | { readonly type: "ready"; readonly follow?: Follow | undefined }
-  /** Responds once the policy is committed. With `ifAbsent`, any policy that the store has stays. */
+  /** Responds with the declaration's version once it is committed. With `ifAbsent`, a later policy stays. */
   | {
     readonly type: "storePolicy";
     readonly store: string;
     readonly policy: DeclaredPolicy;
     readonly ifAbsent: boolean;
-    /** See `RelayedPolicy`. */
+    /** See `PolicyOrigin`. */
     readonly isFirst?: boolean;
+    readonly declaredVersion?: number;
   }
   /** Reports a call's timeout to the member's health. */
   | { readonly type: "timedOut"; readonly message: string }

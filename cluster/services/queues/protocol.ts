@@ -3,6 +3,7 @@
  *
  * @module
  */
+import type { Declared } from "../../coordination/core/commands.ts";
 import type { QueuePolicy } from "../../coordination/core/state.ts";
 import type { ServiceRequest } from "../../member/relay/protocol.ts";
 import type { AddTask, OlderQueueCall } from "./compat/protocol.ts";
@@ -18,9 +19,9 @@ export type QueueCall =
     readonly key: string | undefined;
     readonly waitMs: number;
   }
-  | { readonly method: "configure" | "configureUnordered"; readonly policy: QueuePolicy }
-  /** Keeps any policy that the queue has. Members know it if they respond to `ready` with an id. */
-  | { readonly method: "configureIfAbsent"; readonly policy: QueuePolicy }
+  | { readonly method: "configure" | "configureUnordered"; readonly policy: QueuePolicy } & Declared
+  /** Keeps a later policy, or any without `declaredVersion`. Members know it if they respond to `ready` with an id. */
+  | { readonly method: "configureIfAbsent"; readonly policy: QueuePolicy } & Declared
   | OlderQueueCall;
 
 /** The result is JSON, or empty. */

@@ -12,6 +12,7 @@ import { awaitOutcome, queueClientOf, servingContext } from "./caller/queue_call
 import { callOlderQueue } from "./compat/relay.ts";
 import { assertRange } from "../../../kit/pure/arguments.ts";
 import type { StoreHost } from "../../store/caller/member.ts";
+import { declaredBy } from "../../member/relay/declared.ts";
 import { MAX_ID_LENGTH, OTHER, type Subject } from "../../member/relay/operation_checks.ts";
 import type { Operation } from "../../store/core/operation.ts";
 import { QUEUES } from "./caller/endpoint.ts";
@@ -37,7 +38,7 @@ export async function callQueue(
     case "resume": {
       const action = `${call.method} a queue`;
       const change = { name: queue, paused: call.method === "pause", order };
-      return await servingContext(host, action).connect(QUEUES).configure(action, change, {});
+      return void await servingContext(host, action).connect(QUEUES).configure(action, change, {});
     }
     case "isPaused":
       return await handle.isPaused();
@@ -57,12 +58,15 @@ export async function callQueue(
       if (!isQueuePolicy(call.policy)) throw new TypeError(`Cannot ${action} as it is malformed`);
       const context = servingContext(host, action, "queuePolicies");
       const queues = context.connect(QUEUES);
-      if (call.method === "configureIfAbsent") {
+      const ifAbsent = call.method === "configureIfAbsent";
+      const declared = declaredBy(context.state, call.declaredVersion, ifAbsent);
+      if (ifAbsent && declared.declaredVersion === undefined) {
         // An empty change makes this member's state current, and waits for the leaders to have it.
         await queues.configure(action, { name: queue }, {});
         if (!hasPolicy(context.state.queues?.find(({ name }) => name === queue), {})) return;
       }
-      return await queues.configure(action, { name: queue, policy: call.policy, order }, {});
+      const change = { name: queue, ...declared, policy: call.policy, order };
+      return await queues.configure(action, change, {});
     }
     default:
       return await callOlderQueue(host, queue, call);

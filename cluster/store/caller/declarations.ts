@@ -22,11 +22,12 @@ export const STORE_POLICIES: ComponentKey<Declarations<DeclaredPolicy>> = {
 /** What differs between members and clients, and between stores and queues. */
 export interface PolicyHost<Policy> {
   /**
-   * Commits a declaration's current policy.
+   * Commits a declaration's current policy, or restores it if it has a version.
    *
+   * @returns Its version.
    * @param previous The unfinished commit of the policy that this one replaces. It never rejects.
    */
-  commit(declaration: Declaration<Policy>, previous: Promise<void> | undefined): Promise<void>;
+  commit(declaration: Declaration<Policy>, previous: Promise<void> | undefined): Promise<number>;
   /** Whether calls wait for a commit. They do not while the protocol level may delay it without end. */
   holdsCalls(): boolean;
 }
@@ -38,6 +39,8 @@ type Resume = (error?: unknown) => void;
 export class Declaration<Policy = unknown> {
   readonly name: string;
   policy: Policy;
+  /** The version that orders it among the declarations of all processes. It is 0 before its commit, and if writes need no record. */
+  version: number = 0;
   /** The calls that wait for the policy, in call order. */
   readonly waiting: Map<object, Resume> = new Map();
   isInForce: boolean = false;
@@ -53,7 +56,13 @@ export class Declaration<Policy = unknown> {
   /** Commits a policy, even if it equals the last. */
   replace(policy: Policy): void {
     this.policy = policy;
+    this.version = 0;
     this.#start();
+  }
+
+  /** Commits the policy again, since a leader lacks it. A policy that was declared later stays. */
+  restore(): void {
+    if (this.isInForce) this.#start();
   }
 
   /** Repeats a commit that has failed. */
@@ -70,19 +79,18 @@ export class Declaration<Policy = unknown> {
   }
 
   #start(): void {
-    const settle = (error?: unknown): void => {
+    const settle = (version: number, error?: unknown): void => {
       if (this.#commit !== commit) return;
       this.#commit = undefined;
+      this.version = version;
       this.isInForce = error === undefined;
       const waiting = [...this.waiting.values()];
       this.waiting.clear();
       for (const resume of waiting) resume(error);
     };
     this.isInForce = false;
-    const commit: Promise<void> = this.#host.commit(this, this.#commit).then(
-      () => settle(),
-      settle,
-    );
+    const commit: Promise<void> = this.#host.commit(this, this.#commit)
+      .then(settle, (error) => settle(this.version, error));
     this.#commit = commit;
   }
 }

@@ -49,7 +49,8 @@ export function failureOf(
   }
   const stall = causeOf(call.partition);
   const isQueued = refusal === "busy" || call.attempts === 0;
-  const own = call.policy?.waiting.has(call) ? NO_POLICY : isQueued ? OVERLOADED : stall;
+  const lacksPolicy = refusal === "noPolicy" || call.policy?.waiting.has(call);
+  const own = lacksPolicy ? NO_POLICY : isQueued ? OVERLOADED : stall;
   const [reason, general] = stall[0] === "timeout" ? own : stall;
   const ageMs = nowMs - call.startedMs;
   const cause = stall[0] === "timeout" ? causeOnKey(call, ageMs) ?? general : general;

@@ -1,11 +1,18 @@
-import type { ConfigureStore } from "../../coordination/core/commands.ts";
+import type { ConfigureStore, Declared, Ordered } from "../../coordination/core/commands.ts";
 import { type Feature, hasFeature } from "../../coordination/core/features.ts";
+import {
+  committedVersion,
+  isRestoration,
+  OLDEST_DECLARATION,
+} from "../../coordination/core/reducer/policies.ts";
 import { configured } from "../../coordination/core/reducer/stores.ts";
+import { policyNamed } from "../../coordination/core/state.ts";
 import { ClusterError } from "../../coordination/errors.ts";
-import type { RequestOrder } from "../../../kit/pure/request_order.ts";
+import { detached } from "../../../kit/context.ts";
 import { pause } from "../../../kit/scheduling/clock_waits.ts";
 import { storeNamespace } from "../core/keys.ts";
 import { operation, type Page } from "../core/operation.ts";
+import { reclaimerOf, tooManyPolicies } from "../policies/reclaimer.ts";
 import { warnOnce } from "./arguments.ts";
 import { Declarations, type DeclaredPolicy, STORE_POLICIES } from "./declarations.ts";
 import type { StoreContext } from "./member.ts";
@@ -15,35 +22,41 @@ import type { ComponentKey } from "../../coordination/components.ts";
 /** The last unfinished commit of each store's policy. */
 const STORE_COMMITS: ComponentKey<Map<string, Promise<unknown>>> = { name: "store commits" };
 
-/** What a client adds to its declaration. */
-export interface RelayedPolicy {
-  readonly order: RequestOrder;
+/** Who declares a policy. A client of release 0.7.0 or earlier sets no field. */
+export interface PolicyOrigin extends Declared, Ordered {
   /** Whether the client has sent no other request about this store's policy, which could still be on its way. */
-  readonly isFirst: boolean;
+  readonly isFirst?: boolean;
 }
 
+const CONFIGURE = "configure a store";
 const RETRY_MS = 250;
 
 /** The member's one instance. */
 export function storePoliciesOf(context: StoreContext): Declarations<DeclaredPolicy> {
   return context.components.get(STORE_POLICIES, () =>
     new Declarations({
-      commit: ({ name, policy }) => commitPolicy(context, name, policy),
-      // The data plane holds the writes that a database would store under the wrong policy.
-      holdsCalls: () => false,
+      commit: ({ name, policy, version }) =>
+        detached(() => commitPolicy(context, name, policy, { declaredVersion: version })),
+      // Below that level, the data plane holds the writes that a database would store under the wrong policy.
+      holdsCalls: () => hasFeature(context.state, "reclaimedPolicies"),
     }));
 }
 
-/** Commits a policy after the store's earlier ones, as soon as the protocol level allows. */
+/**
+ * Commits a policy after the store's earlier ones, as soon as the protocol level allows.
+ *
+ * @returns The version of the declaration.
+ * @throws {ClusterError} `tooLarge`, `noLeader`, `restoring`
+ */
 export async function commitPolicy(
   context: StoreContext,
   name: string,
   { evict, maxBytes, persist }: DeclaredPolicy,
-  relayed?: RelayedPolicy,
-): Promise<void> {
+  { declaredVersion, order, isFirst }: PolicyOrigin = {},
+): Promise<number> {
   const keepsLimits = evict === undefined && maxBytes === undefined;
   const setsPersist = persist !== undefined && context.data.database !== undefined;
-  if (keepsLimits && !setsPersist) return;
+  if (keepsLimits && !setsPersist) return 0;
   const isLimited = maxBytes !== undefined && maxBytes <= Number.MAX_SAFE_INTEGER;
   const command: ConfigureStore = {
     type: "configureStore",
@@ -52,6 +65,8 @@ export async function commitPolicy(
     ...(keepsLimits && { keepsLimits }),
     ...(setsPersist && { persist }),
     ...(isLimited && { maxBytes: Math.floor(maxBytes) }),
+    ...(declaredVersion !== undefined && { declaredVersion }),
+    ...(order && { order }),
   };
   const commits = context.components.get(STORE_COMMITS, () => new Map());
   const commit = async (previous: Promise<unknown> | undefined) => {
@@ -61,14 +76,17 @@ export async function commitPolicy(
       : keepsLimits
       ? ["databasePersistence"]
       : ["memoryBudget", "databasePersistence"];
+    let version: number | undefined;
     for (const feature of features) {
-      await context.until((state) => hasFeature(state, feature), "configure a store");
-      if (await propose(context, command, relayed)) continue;
-      return warnOnce(
-        context,
-        "a store's evict and maxBytes are ignored, as 1,024 stores have a policy: use key prefixes in fewer stores",
-      );
+      await context.until((state) => hasFeature(state, feature), CONFIGURE);
+      version = await propose(context, command, order === undefined || isFirst === true);
+      if (version === undefined) return refuse(context, command);
     }
+    return committedVersion(context.state, policyNamed(context.state, "stores", name), {
+      declaredVersion,
+      isDefault: !command.evict && !isLimited && !setsPersist,
+      version: keepsLimits ? OLDEST_DECLARATION : version!,
+    });
   };
   const release = holdWrites(context, storeNamespace(name));
   const done = commit(commits.get(name));
@@ -79,21 +97,38 @@ export async function commitPolicy(
   });
 }
 
+/**
+ * Resolves to the version of a state that has the policy, or `undefined` if there is no room.
+ *
+ * @param maySkip Whether no earlier request can be on its way, which only a commit would make late.
+ */
 async function propose(
   context: StoreContext,
   command: ConfigureStore,
-  relayed: RelayedPolicy | undefined,
-): Promise<boolean> {
+  maySkip: boolean,
+): Promise<number | undefined> {
   const { state } = context;
-  const before = state.stores?.find(({ name }) => name === command.name);
-  // Only a commit makes the client's earlier requests late.
-  if (configured(state, command) === before && relayed?.isFirst !== false) return true;
-  if (relayed !== undefined) command = { ...command, order: relayed.order };
+  const before = policyNamed(state, "stores", command.name);
+  if (configured(state, command) === before && (maySkip || isRestoration(command))) {
+    return Math.max(state.version, command.declaredVersion ?? 0);
+  }
   const mayBeNewCache = before === undefined && command.evict && command.persist === undefined;
   if (mayBeNewCache && state.persistence !== undefined && await hasEntries(context, command.name)) {
     command = { ...command, hasEntries: true };
   }
-  return (await context.propose(command)).done;
+  return await reclaimerOf(context, "stores").propose(command);
+}
+
+/** Earlier releases and levels expect the writes of such a store to succeed. */
+function refuse(context: StoreContext, { declaredVersion }: ConfigureStore): number {
+  if (declaredVersion !== undefined && hasFeature(context.state, "reclaimedPolicies")) {
+    throw tooManyPolicies(CONFIGURE, "stores");
+  }
+  warnOnce(
+    context,
+    "a store's evict and maxBytes are ignored, as 1,024 stores have a policy: use key prefixes in fewer stores",
+  );
+  return 0;
 }
 
 /** A store with the default policy has no record, so only its entries show that it exists. */

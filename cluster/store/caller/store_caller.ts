@@ -310,6 +310,7 @@ export class StoreCaller {
       operation.stamp = new OrderStamp(`${this.#id} claims`, epoch, this.#claimGeneration, 0, 0);
     }
     operation.request = call.request;
+    if (policy !== undefined && !isRead(operation.type)) operation.policyVersion = policy.version;
     operation.isFirstAttempt = call.attempts === 0 && call.request !== undefined &&
       hasFeature(this.#data, "unloggedAttempts");
     this.#data.route(call.partition, operation, new Attempt(this, call));
@@ -328,6 +329,7 @@ export class StoreCaller {
     const { clock, local } = this.#context;
     const ageMs = clock.now() - call.startedMs;
     call.refusal = reason;
+    if (reason === "noPolicy") call.policy?.restore();
     // A leader whose disk fails hands off within a lease, if another replica can take over.
     const isFinal = reason === "full" || reason === "unsupported" ||
       (reason === "followerFull" && ageMs >= FOLLOWER_FULL_MS) ||

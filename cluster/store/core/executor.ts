@@ -57,6 +57,11 @@ export interface Limits {
   readonly storesResults: boolean;
 }
 
+/** Refuses the writes that would not meet the policy of their store or queue. */
+export interface PolicyCheck {
+  refuse(operation: Operation, procedures: ReadonlyMap<string, Procedure>): Refused | undefined;
+}
+
 /** Options of {@link Executor}. */
 export interface ExecutorOptions<Caller> {
   readonly tail: LogTail;
@@ -74,6 +79,7 @@ export class Executor<Caller> {
   readonly hits: PendingHits;
   /** By namespace. Until its key has one, a `call` or `query` is refused as busy. */
   readonly procedures: Map<string, Procedure> = new Map();
+  policies: PolicyCheck | undefined;
   /** From then on leader-only writes wait for their commit too, or the successor might lack them. */
   isHandingOff: boolean = false;
   readonly #options: ExecutorOptions<Caller>;
@@ -104,6 +110,8 @@ export class Executor<Caller> {
 
   execute(input: ClientRequest<Caller>, now: Now): void {
     const { operation: { type, key, request, argument, stamp }, caller } = input;
+    const refusal = this.policies?.refuse(input.operation, this.procedures);
+    if (refusal !== undefined) return this.#respond(caller, refusal, 0);
     if (isHit(input.operation) && this.#countInMemory(input, now)) return;
     if (this.hits.affects(input.operation)) this.hits.flush(now.monotonicMs);
     if (type === "get") return this.#get(input, now);

@@ -92,6 +92,8 @@ export class Operation {
   stamp: OrderStamp | undefined;
   /** Whether this write has not been sent before. The client sets it from protocol 6 on. */
   isFirstAttempt: boolean = false;
+  /** The leader must have a policy of this store or queue that was declared at this version or later. Needs protocol 8. */
+  policyVersion: number = 0;
 
   constructor(
     type: Operation["type"],
@@ -202,6 +204,8 @@ export const REFUSALS = [
   "restoring",
   /** The write that its stamp names as predecessor is not in the log. */
   "outOfOrder",
+  /** The leader lacks the policy that `policyVersion` names. The client restores it, and retries. */
+  "noPolicy",
 ] as const;
 
 /** The request was not served. */

@@ -21,6 +21,7 @@ import { WriteDelay } from "../core/write_delay.ts";
 import { ALL_DATA, MemoryBudget } from "../memory/budget.ts";
 import { Evictor } from "../memory/evictor.ts";
 import type { PartitionData } from "../partition_data.ts";
+import { PolicyGate } from "../policies/gate.ts";
 import { StoreStats } from "../stats.ts";
 import type { Transfer } from "../transfer.ts";
 import { REPORT_PRESSURE, SESSION, WALL_TIME } from "../wire/methods.ts";
@@ -63,6 +64,7 @@ export class DataPlane implements LeadersHost, RouterHost {
   readonly assignments: Assignments;
   readonly proposals: Proposals;
   readonly budget: MemoryBudget;
+  readonly policies: PolicyGate;
   readonly evictor: Evictor;
   readonly expiryClock: ExpiryClock;
   readonly localReads: LocalReads;
@@ -107,6 +109,7 @@ export class DataPlane implements LeadersHost, RouterHost {
     const proposals = this.proposals = new Proposals(context);
     const budget = this.budget = new MemoryBudget(context, replicas, options.maxDataBytes);
     const expiryClock = this.expiryClock = new ExpiryClock(context);
+    this.policies = new PolicyGate(context);
     this.localReads = new LocalReads(context, replicas, expiryClock);
     this.revocations = new Revocations(context, (partition) => leaders.get(partition)?.reassign());
     this.batches = new WriteBatches(context, leaders);
@@ -240,6 +243,7 @@ export class DataPlane implements LeadersHost, RouterHost {
     this.replicas.usage.readers?.invalidateAll();
     const previous = this.assignments.state;
     this.assignments.update(state);
+    this.policies.update(state);
     this.#firstSession ||= this.context.local.session;
     this.expiryClock.update(state);
     this.#raiseLevel(levelOf(state));

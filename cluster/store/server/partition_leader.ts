@@ -1,4 +1,4 @@
-import { ClientRequest } from "../core/executor.ts";
+import { ClientRequest, type PolicyCheck } from "../core/executor.ts";
 import { Envelope } from "../wire/methods.ts";
 import { hasFeature } from "../../coordination/core/features.ts";
 import { nameOf } from "../../coordination/core/state.ts";
@@ -46,6 +46,7 @@ export interface LeaderHost {
   readonly assignments: Assignments;
   readonly proposals: Proposals;
   readonly budget: MemoryBudget;
+  readonly policies: PolicyCheck;
   readonly expiryClock: ExpiryClock;
   readonly transfers: Set<Transfer>;
   readonly transferLinks: TransferLinks;
@@ -100,6 +101,7 @@ export class PartitionLeader implements PartitionData {
       { replica, assignment, limits, leaseMs: context.local.leaseMs },
       context.clock.now(),
     );
+    this.core.executor.policies = host.policies;
   }
 
   get ready(): boolean {

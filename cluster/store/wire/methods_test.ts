@@ -107,6 +107,7 @@ const CODECS = {
         ttlMs: nat,
         leaderOnly: flag,
         isFirstAttempt: flag,
+        policyVersion: fc.constantFrom(0, 1, 2 ** 48 + 1),
         request,
         stamp: optional(
           record("", {

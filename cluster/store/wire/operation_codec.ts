@@ -17,7 +17,7 @@ import {
 } from "../core/operation.ts";
 
 /** The flags of a header. The six bits between them hold the code of the operation. */
-const LEADER_ONLY = 1, HAS_NUMBERS = 2, HAS_STAMP = 256, FIRST_ATTEMPT = 512;
+const LEADER_ONLY = 1, HAS_NUMBERS = 2, HAS_STAMP = 256, FIRST_ATTEMPT = 512, HAS_POLICY = 1_024;
 const DONE = 0, VALUE = 1, PAGE = 2, FIRST_REFUSAL = 3, SURVEY = 126, UNLOGGED = 127;
 
 export const requestIdCodec: Codec<RequestId | undefined> = {
@@ -64,12 +64,13 @@ export const operationCodec: Codec<Operation | undefined> = {
     writer.uint(
       OPERATIONS.indexOf(type) << 2 | (hasNumbers ? HAS_NUMBERS : 0) |
         (leaderOnly ? LEADER_ONLY : 0) | (stamp === undefined ? 0 : HAS_STAMP) |
-        (isFirstAttempt ? FIRST_ATTEMPT : 0),
+        (isFirstAttempt ? FIRST_ATTEMPT : 0) | (sent!.policyVersion > 0 ? HAS_POLICY : 0),
     );
     requestIdCodec.write(writer, request);
     if (stamp !== undefined) stampCodec.write(writer, stamp);
     writer.string(key);
     writer.string(text);
+    if (sent!.policyVersion > 0) writer.float(sent!.policyVersion);
     if (!hasNumbers) return;
     writer.float(argument);
     writer.float(ttlMs);
@@ -78,16 +79,18 @@ export const operationCodec: Codec<Operation | undefined> = {
     const header = reader.uint();
     const request = requestIdCodec.read(reader);
     const stamp = header & HAS_STAMP ? stampCodec.read(reader) : undefined;
-    const type = OPERATIONS[(header & ~(HAS_STAMP | FIRST_ATTEMPT)) >> 2];
+    const type = OPERATIONS[(header & ~(HAS_STAMP | FIRST_ATTEMPT | HAS_POLICY)) >> 2];
     if (type === undefined) return undefined;
     const key = reader.string();
     const text = reader.optionalString() ?? null;
+    const policyVersion = header & HAS_POLICY ? reader.float() : 0;
     const argument = header & HAS_NUMBERS ? reader.float() : 0;
     const ttlMs = header & HAS_NUMBERS ? reader.float() : 0;
     const read = operation(type, key, text, argument, ttlMs, (header & LEADER_ONLY) !== 0);
     read.request = request;
     read.stamp = stamp;
     read.isFirstAttempt = (header & FIRST_ATTEMPT) !== 0;
+    read.policyVersion = policyVersion;
     return read;
   },
 };

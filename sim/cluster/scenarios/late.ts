@@ -43,8 +43,8 @@ export const scenario: Scenario = {
     ...tripping("a store's earlier policy", [
       bug("unchanged-policy-unrecorded", "A policy that is in force already leaves no record.", [
         "cluster/store/caller/policy.ts",
-        " && relayed?.isFirst !== false",
-        "",
+        "order === undefined || isFirst === true",
+        "true",
       ]),
     ]),
     ...tripping("a key was claimed", [

@@ -6,10 +6,11 @@
  * @module
  */
 import { crc32, crc32c } from "../../../../kit/pure/crc32.ts";
-import type { Command, Ordered, Outcome } from "../commands.ts";
+import type { Command, Declared, Ordered, Outcome } from "../commands.ts";
 import { hasFeature } from "../features.ts";
 import type { OrderRecord, State } from "../state.ts";
 import { StateDraft } from "./draft.ts";
+import { isRestoration } from "./policies.ts";
 
 /** Of each table in `State.orders`. */
 export const MAX_ORDER_RECORDS = 1_024;
@@ -22,9 +23,11 @@ export function subjectsOf(command: Command): readonly string[] {
   switch (command.type) {
     case "configureQueue":
       if (command.paused !== undefined) return [`paused ${command.name}`];
-      return command.policy === undefined ? [] : [`policy ${command.name}`];
+      return command.policy === undefined || isRestoration(command)
+        ? []
+        : [`policy ${command.name}`];
     case "configureStore":
-      return [command.name];
+      return isRestoration(command) ? [] : [command.name];
     case "update":
       return Object.keys(command.profile).map((field) => `${field} ${command.name}`);
     case "leave":
@@ -44,6 +47,9 @@ export function subjectsOf(command: Command): readonly string[] {
     case "revoked":
     case "restore":
     case "batch":
+      return [];
+    // A drop names its version, and the other steps only delay writes or a drop.
+    case "reclaimPolicies":
       return [];
     // This only raises a number.
     case "advance":
@@ -93,6 +99,10 @@ export function applyInOrder<C extends Command>(
   const outcome = apply(withoutFields(command, (at) => later[at] !== undefined));
   // A command that names no member, as after a typing error, must leave no trace.
   if (!outcome.done && outcome.reason === "gone") return { state: before, outcome };
+  // The sender of such a declaration repeats it until there is room.
+  if (!outcome.done && (command as Declared).declaredVersion !== undefined) {
+    return { state: before, outcome };
+  }
   // Any other refusal is recorded, or a late copy could succeed after its sender has been told otherwise.
   const after = outcome.done ? draft : new StateDraft(before, version);
   const added = current.map((key): OrderRecord =>

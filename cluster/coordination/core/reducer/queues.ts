@@ -7,10 +7,8 @@ import { type ConfigureQueue, type Outcome, tooLarge } from "../commands.ts";
 import { type Feature, hasFeature } from "../features.ts";
 import type { StateDraft } from "./draft.ts";
 import { levelOf } from "../levels.ts";
-import type { QueuePolicy, QueueRecord } from "../state.ts";
-
-/** Queues that have a policy or are paused. */
-export const MAX_QUEUE_RECORDS = 1_024;
+import { policyNamed, type QueuePolicy, type QueueRecord, type State } from "../state.ts";
+import { hasVersions, isSuperseded, MAX_POLICIES, versionsAfter, versionsOf } from "./policies.ts";
 
 /** The latest feature that a queue's record with this policy needs. */
 export function featureOfPolicy(policy: QueuePolicy | undefined): Feature {
@@ -26,17 +24,36 @@ export function policyAt(level: number, policy: QueuePolicy): QueuePolicy {
 /** Replaces a queue's policy, or pauses or resumes it. A running queue with the default policy needs no record. */
 export function configureQueue(draft: StateDraft, command: ConfigureQueue): Outcome | undefined {
   const { queues = [] } = draft.before;
-  const before = queues.find(({ name }) => name === command.name);
-  const { name, paused = before?.paused } = command;
-  const policy = policyAt(levelOf(draft.before), command.policy ?? before?.policy ?? {});
-  if (hasPolicy(before, policy) && !paused === !before?.paused) return undefined;
+  const before = policyNamed(draft.before, "queues", command.name);
+  const record = configuredQueue(draft.before, command, draft.version);
+  if (record === before) return undefined;
   const after = queues.filter((queue) => queue !== before);
-  if (paused || !hasPolicy(undefined, policy)) {
-    after.push(Object.freeze({ name, policy: normalized(policy), ...(paused && { paused }) }));
-  }
-  if (after.length > MAX_QUEUE_RECORDS) return tooLarge;
+  if (record !== undefined) after.push(record);
+  if (after.length > MAX_POLICIES) return tooLarge;
   draft.set({ queues: Object.freeze(after) });
   return undefined;
+}
+
+/** A queue's record after a command: the same object if nothing changes, and `undefined` if it needs none. */
+export function configuredQueue(
+  state: State,
+  command: ConfigureQueue,
+  version: number = state.version + 1,
+): QueueRecord | undefined {
+  const before = policyNamed(state, "queues", command.name);
+  if (isSuperseded(state, before, command)) return before;
+  const { name, declaredVersion, paused = before?.paused } = command;
+  const policy = normalized(policyAt(levelOf(state), command.policy ?? before?.policy ?? {}));
+  const isDefault = hasPolicy(undefined, policy), isSame = hasPolicy(before, policy);
+  const versions = command.policy === undefined
+    ? versionsOf(before)
+    : versionsAfter(state, before, { declaredVersion, isDefault, isSame, version });
+  if (isDefault && !paused && versions.declaredVersion === undefined) return undefined;
+  const isUnchanged = before !== undefined && isSame && !paused === !before.paused &&
+    hasVersions(before, versions);
+  return isUnchanged
+    ? before
+    : Object.freeze({ name, policy, ...(paused && { paused }), ...versions });
 }
 
 /** Whether committing a policy would leave a queue's record as it is. */

@@ -22,6 +22,7 @@ import { assertTransition } from "./invariants.ts";
 import { end, evict, join, lowerMinInSync, open, release, setQuarantine } from "./members.ts";
 import { applyInOrder } from "./order.ts";
 import { assign } from "./partitions.ts";
+import { reclaimPolicies } from "./policies.ts";
 import { configureQueue } from "./queues.ts";
 import { setRestore } from "./restore.ts";
 import { withRevocations } from "../sessions/revocations.ts";
@@ -155,6 +156,8 @@ function applied(draft: StateDraft, command: Exclude<Command, BootstrapCommand>)
       return configureStore(draft, command) ?? done;
     case "configureQueue":
       return configureQueue(draft, command) ?? done;
+    case "reclaimPolicies":
+      return reclaimPolicies(draft, command) ?? done;
     case "persist":
       return beginPersistence(draft) ?? done;
     case "persisted":

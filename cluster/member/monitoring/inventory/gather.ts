@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { MAX_POLICIES } from "../../../coordination/core/reducer/policies.ts";
 import { nameOf } from "../../../coordination/core/state.ts";
 import type { MemberContext } from "../../../coordination/member_context.ts";
 import { type Inventory, type InventoryQuery } from "../../../../dashboard/core/inventory.ts";
@@ -27,7 +28,14 @@ export async function gatherInventory(
   const own = await context.rpc.handle(INVENTORY.name, query) as Inventory;
   const { responses, missing } = await askOthers(context, method, query, isInventory, timeoutMs);
   const merged = mergeInventories([own, ...responses], query.limit);
-  return { ...merged, traffic: merged.traffic.filter(({ atMs }) => atMs <= untilMs), missing };
+  const { stores = [], queues = [] } = context.state;
+  const policies = { stores: stores.length, queues: queues.length, limit: MAX_POLICIES };
+  return {
+    ...merged,
+    traffic: merged.traffic.filter(({ atMs }) => atMs <= untilMs),
+    policies,
+    missing,
+  };
 }
 
 /** Sends a request to all other live members, and names those whose share is missing. */

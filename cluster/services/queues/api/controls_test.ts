@@ -59,7 +59,7 @@ describe("the policy of a queue", () => {
     queue(b, "q", { keepFailedMs: 5 });
     assertEquals(await after(b, { keepFailedMs: 0 }), { keepFailedMs: 0 });
     assertEquals(await after(a, { maxBytes: 9.5 }), { keepFailedMs: 0 });
-    assertEquals(await after(a, { perKey: {} }), undefined);
+    assertEquals(await after(a, { perKey: {} }), {});
   });
 
   it("is refused with its cause", async () => {

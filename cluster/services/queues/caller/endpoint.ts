@@ -134,7 +134,7 @@ export class QueueEndpoint extends QueueOperations {
     return outcomeOf(this.#context, task, signal, maxWaitMs);
   }
 
-  configure(...args: Parameters<Policies["commit"]>): Promise<void> {
+  configure(...args: Parameters<Policies["commit"]>): Promise<number> {
     this.afterAdds();
     return policiesOf(this.#context).commit(...args);
   }

@@ -7,21 +7,23 @@ import { appliedByLeaders } from "../../../coordination/applied.ts";
 import type { ConfigureQueue } from "../../../coordination/core/commands.ts";
 import { hasFeature, levelFor } from "../../../coordination/core/features.ts";
 import {
+  configuredQueue,
   featureOfPolicy,
   hasPolicy,
-  MAX_QUEUE_RECORDS,
   policyAt,
 } from "../../../coordination/core/reducer/queues.ts";
 import type { QueuePolicy, QueueRecord, State } from "../../../coordination/core/state.ts";
 import { CALL_TIMEOUT_MS } from "../../../coordination/core/timing.ts";
 import { ClusterError } from "../../../coordination/errors.ts";
-import type { MemberContext } from "../../../coordination/member_context.ts";
 import { levelOf, upgradePending } from "../../../coordination/protocol.ts";
 import type { CallOptions } from "../../../../kit/calls.ts";
 import { detached } from "../../../../kit/context.ts";
 import { pause, within } from "../../../../kit/scheduling/clock_waits.ts";
 import { warnOnce } from "../../../store/caller/arguments.ts";
-import { type Declaration, Declarations } from "../../../store/caller/declarations.ts";
+import { Declaration, Declarations, type PolicyHost } from "../../../store/caller/declarations.ts";
+import type { StoreContext } from "../../../store/caller/member.ts";
+import { reclaimerOf, tooManyPolicies } from "../../../store/policies/reclaimer.ts";
+import { committedVersion } from "../../../coordination/core/reducer/policies.ts";
 import type { ComponentKey } from "../../../coordination/components.ts";
 import { QUEUE_POLICIES } from "./send.ts";
 
@@ -33,26 +35,26 @@ const RETRY_MS = 250;
 type Change = Omit<ConfigureQueue, "type">;
 
 /** The member's one instance. */
-export function policiesOf(context: MemberContext): Policies {
+export function policiesOf(context: StoreContext): Policies {
   return context.components.get(QUEUE_RECORDS, () => new Policies(context));
 }
 
 /** A member's access to each queue's policy, and to whether the queue is paused. */
 export class Policies {
   readonly declarations: Declarations<QueuePolicy>;
-  readonly #context: MemberContext;
+  readonly #context: StoreContext;
+  readonly #host: PolicyHost<QueuePolicy> = {
+    commit: (declaration, previous) => this.#declare(declaration, previous),
+    holdsCalls: () => this.#holdsCalls(),
+  };
   #records: State["queues"];
   #byName = new Map<string, QueueRecord>();
   /** Proposals commit in call order. */
   #lastProposal: Promise<unknown> = Promise.resolve();
 
-  constructor(context: MemberContext) {
+  constructor(context: StoreContext) {
     this.#context = context;
-    this.declarations = context.components.get(QUEUE_POLICIES, () =>
-      new Declarations({
-        commit: (declaration, previous) => this.#declare(declaration, previous),
-        holdsCalls: () => this.#holdsCalls(),
-      }));
+    this.declarations = context.components.get(QUEUE_POLICIES, () => new Declarations(this.#host));
   }
 
   readonly recordOf = (queue: string): QueueRecord | undefined => {
@@ -64,15 +66,21 @@ export class Policies {
     return this.#byName.get(queue);
   };
 
-  /** Resolves once every leader enforces the change. @throws {ClusterError} `upgradePending`, `tooLarge`, `noMajority`, `timeout` */
-  async commit(action: string, change: Change, options: CallOptions): Promise<void> {
+  /** Resolves to the version of its declaration once every leader enforces a change. @throws {ClusterError} `upgradePending`, `tooLarge`, `noMajority`, `timeout` */
+  async commit(action: string, change: Change, options: CallOptions): Promise<number> {
     const context = this.#context;
     const feature = featureOfPolicy(change.policy);
     if (!hasFeature(context.state, feature)) throw upgradePending(context.state, action, feature);
-    await this.#limited(action, options, async (signal) => {
-      await this.#propose(action, change, signal);
+    return await this.#limited(action, options, async (signal) => {
+      const version = await this.#propose(action, change, signal);
       await appliedByLeaders(context, signal);
+      return version;
     });
+  }
+
+  /** Lets this member restore a client's policy, for one call that it makes on the client's behalf. */
+  relayed(queue: string, policy: QueuePolicy, version: number): Declaration<QueuePolicy> {
+    return Object.assign(new Declaration(this.#host, queue, policy), { version, isInForce: true });
   }
 
   #holdsCalls(): boolean {
@@ -88,15 +96,18 @@ export class Policies {
   async #declare(
     declaration: Declaration<QueuePolicy>,
     previous: Promise<void> | undefined,
-  ): Promise<void> {
+  ): Promise<number> {
     const { state, logger, calls } = this.#context;
-    const { name, policy } = declaration;
-    const isCommitted = hasFeature(state, "queuePolicies") &&
-      hasPolicy(this.recordOf(name), policy);
-    if (isCommitted && previous === undefined) return;
+    const { name, policy, version: declaredVersion } = declaration;
+    const change = { name, policy, declaredVersion };
+    const isCommitted = previous === undefined && hasFeature(state, featureOfPolicy(policy)) &&
+      configuredQueue(state, { type: "configureQueue", ...change }) === this.recordOf(name);
+    if (isCommitted) return this.#versionOf(change, Math.max(state.version, declaredVersion));
     const ended = new AbortController();
     try {
-      await detached(() => calls.run(CONFIGURE, {}, () => this.#apply(declaration, ended.signal)));
+      return await detached(() =>
+        calls.run(CONFIGURE, {}, () => this.#apply(declaration, ended.signal))
+      );
     } catch (error) {
       if (error instanceof ClusterError) {
         logger.error("a queue's policy was refused", { queue: name, error });
@@ -107,27 +118,30 @@ export class Policies {
     }
   }
 
-  async #apply(declaration: Declaration<QueuePolicy>, signal: AbortSignal): Promise<void> {
+  async #apply(declaration: Declaration<QueuePolicy>, signal: AbortSignal): Promise<number> {
     const context = this.#context;
-    const { name, policy } = declaration;
+    const { name, policy, version: declaredVersion } = declaration;
     await context.until((state) => hasFeature(state, "queuePolicies"), CONFIGURE, signal);
     while (declaration.policy === policy) {
       try {
         const supported = policyAt(levelOf(context.state), policy);
-        await this.#propose(CONFIGURE, { name, policy: supported }, signal);
+        const change = { name, policy: supported, declaredVersion };
+        const version = await this.#propose(CONFIGURE, change, signal);
         // The member may close first.
         if (supported !== policy) this.#complete(declaration, policy, supported).catch(() => {});
         // One unreachable leader must not hold up the calls to all others.
-        return await within(
+        await within(
           context.clock,
           context.local.timing.requestMs,
           appliedByLeaders(context, signal),
         );
+        return version;
       } catch (error) {
         if (!(error instanceof ClusterError) || error.reason === "tooLarge") throw error;
         await pause(context.clock, RETRY_MS, signal);
       }
     }
+    return 0; // a later declaration has taken over
   }
 
   /** Declares a policy again after the upgrade that `ordered` needs, unless another has replaced it. */
@@ -146,28 +160,33 @@ export class Policies {
     if (isInForce && declaration.policy === policy) declaration.replace({ ...policy });
   }
 
-  async #propose(action: string, change: Change, signal: AbortSignal): Promise<void> {
+  /** Resolves to the version of the change's declaration. */
+  async #propose(action: string, change: Change, signal: AbortSignal): Promise<number> {
     const proposal = this.#lastProposal.then(() => {
       signal.throwIfAborted();
-      return this.#context.propose({ type: "configureQueue", ...change }, signal);
+      const command = { type: "configureQueue", ...change } as const;
+      return reclaimerOf(this.#context, "queues").propose(command, signal);
     });
     this.#lastProposal = proposal.catch(() => {});
-    if ((await proposal).done) return;
-    throw new ClusterError(
-      "tooLarge",
-      `Cannot ${action} as ${MAX_QUEUE_RECORDS} queues have a policy or are paused: use fewer queues, with a 'key' for each tenant`,
-    );
+    const version = await proposal;
+    if (version === undefined) throw tooManyPolicies(action, "queues");
+    return this.#versionOf(change, version);
+  }
+
+  #versionOf({ name, policy = {}, declaredVersion }: Change, version: number): number {
+    const change = { declaredVersion, isDefault: hasPolicy(undefined, policy), version };
+    return committedVersion(this.#context.state, this.recordOf(name), change);
   }
 
   /** Runs until the caller's signal aborts, the member closes, or the timeout passes. */
-  async #limited(
+  async #limited<T>(
     action: string,
     options: CallOptions,
-    run: (signal: AbortSignal) => Promise<void>,
-  ): Promise<void> {
+    run: (signal: AbortSignal) => Promise<T>,
+  ): Promise<T> {
     const { clock, calls, local } = this.#context;
     const ended = new AbortController();
-    const late = Promise.withResolvers<void>();
+    const late = Promise.withResolvers<never>();
     const cancel = clock.setTimer(CALL_TIMEOUT_MS, () => {
       const [reason, cause] = local.hasQuorum
         ? ["timeout", "a leader has not confirmed it"]
@@ -178,7 +197,11 @@ export class Policies {
       late.reject(new ClusterError(reason, message, { outcome: "unknown" }));
     });
     try {
-      await calls.run(action, options, () => Promise.race([run(ended.signal), late.promise]));
+      return await calls.run(
+        action,
+        options,
+        () => Promise.race([run(ended.signal), late.promise]),
+      );
     } finally {
       cancel();
       ended.abort();

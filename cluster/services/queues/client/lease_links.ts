@@ -34,7 +34,12 @@ export function leaseLinks(client: ServiceClient<QueueClientRequest>): LinkFacto
   const commands = new CommandOrder(client.order.id);
   const sendCommand = (partition: number, command: WorkerCommand, timeoutMs: number) =>
     commands.run(partition, command, async (order, oldest) => {
-      const request = { kind: "command", partition, text: encodeCommand(command), oldest } as const;
+      const text = encodeCommand(command);
+      const own = command.type === "claim"
+        ? clientPoliciesOf(client).all.get(command.queue)
+        : undefined;
+      const declared = own?.version ? [own.policy, own.version] as const : undefined;
+      const request = { kind: "command", partition, text, oldest, declared } as const;
       // Members of release 0.7.0 and earlier would execute each copy of a claim.
       const options = { timeoutMs, isSentOnce: command.type === "claim" };
       return (await leases.request({ type: "worker", request, order }, options)).value;

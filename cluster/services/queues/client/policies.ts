@@ -11,10 +11,14 @@ export function clientPoliciesOf(
   return client.components.get(
     QUEUE_POLICIES,
     () =>
-      client.policies.open<QueuePolicy>(({ name, policy }, ifAbsent) => {
+      client.policies.open<QueuePolicy>(({ name, policy, version: declaredVersion }, ifAbsent) => {
         // An older member would drop the field silently, but refuses an unknown method.
         const declare = policy.ordered === false ? "configureUnordered" : "configure";
-        const call = { method: ifAbsent ? "configureIfAbsent" : declare, policy } as const;
+        const call = {
+          method: ifAbsent ? "configureIfAbsent" : declare,
+          policy,
+          declaredVersion,
+        } as const;
         return { type: "queue", queue: name, call, order: client.order.next() };
       }),
   );

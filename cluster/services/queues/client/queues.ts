@@ -56,7 +56,7 @@ export class ClientQueues extends QueueOperations {
 
   configure(
     ...[, { name, paused }, options]: Parameters<QueueEndpoint["configure"]>
-  ): Promise<void> {
+  ): Promise<number> {
     const call = { method: paused ? "pause" : "resume" } as const;
     return this.#call(
       { type: "queue", queue: name, call, order: this.#caller.order.next() },

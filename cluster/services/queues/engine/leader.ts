@@ -32,6 +32,7 @@ import { evaluateGet, evaluateQuery, evaluateResult, withData } from "../core/qu
 import { stateKey, taskKey, type TaskState } from "../core/records.ts";
 import { failureOf } from "../caller/failures.ts";
 import {
+  COUNTERS_SERVICE,
   type LedQueue,
   QUEUE_SERVICE,
   type QueueLeader,
@@ -81,6 +82,9 @@ export function queueLeaderOf(context: StoreContext): QueueLeader {
 /** Lets a member lead tasks, even if its program uses no queue. */
 export function serveQueues(context: StoreContext): void {
   context.rpc.respond(WATCH, (request) => queueLeaderOf(context).watch(request));
+  context.data.policies.workedQueues = () =>
+    [...context.components.find(COUNTERS_SERVICE)?.all ?? []]
+      .flatMap(([queue, { workers }]) => workers > 0 ? queue : []);
   serveProcedure(context, KIND, QUEUE_SERVICE, createLeader);
 }
 

@@ -6,6 +6,8 @@
  */
 import { hasFeature } from "../../../coordination/core/features.ts";
 import { MIN_CLIENT_SESSION } from "../../../coordination/core/sessions/client_sessions.ts";
+import { isQueuePolicy } from "../../../coordination/core/reducer/queues.ts";
+import type { QueuePolicy } from "../../../coordination/core/state.ts";
 import { ClusterError } from "../../../coordination/errors.ts";
 import type { RequestOrder } from "../../../../kit/pure/request_order.ts";
 import { count } from "../../../../kit/pure/shapes.ts";
@@ -19,6 +21,7 @@ import { assertName } from "../caller/arguments.ts";
 import { decodeCommand } from "../core/commands.ts";
 import { queueCountersOf } from "../caller/counters.ts";
 import { MAX_BATCHED_WATCHES, type Watch } from "../caller/method.ts";
+import { policiesOf } from "../caller/policies.ts";
 import { sendCommand } from "../caller/send.ts";
 import { MAX_WATCH_MS } from "./watches.ts";
 import { leadersOf, sendWatch } from "./session_link.ts";
@@ -63,6 +66,8 @@ export interface RelayedCommand {
    * the request's order, and lets the leader forget the results of lower numbers.
    */
   readonly oldest?: number;
+  /** With a claim: the policy that the client has declared, which this member restores if it must. */
+  readonly declared?: readonly [policy: QueuePolicy, version: number] | undefined;
 }
 
 /** Forwards the requests of clients' workers to the partitions' leaders. */
@@ -133,7 +138,10 @@ export class WorkerRelay {
     return await this.#send(command, { request, signal: timeout.signal }).finally(cancel);
   }
 
-  async #send({ partition, text }: RelayedCommand, settings: CallSettings): Promise<string | null> {
+  async #send(
+    { partition, text, declared }: RelayedCommand,
+    settings: CallSettings,
+  ): Promise<string | null> {
     const context = this.#context;
     const command = typeof text === "string" ? decodeCommand(text) : undefined;
     if (!Number.isInteger(partition) || !context.state.partitions[partition]) throw malformed();
@@ -144,7 +152,8 @@ export class WorkerRelay {
         if (command.type === "claim" && command.lease?.length !== 1) throw malformed();
         if (command.session < MIN_CLIENT_SESSION) throw malformed();
         if (command.type === "claim") {
-          return await sendCommand(context, partition, command, settings);
+          const claim = { ...settings, ...this.#policyOf(command.queue, declared) };
+          return await sendCommand(context, partition, command, claim);
         }
         // A cancel has the sequence number of its claim. Once that number is in the log, the claim
         // has either run or never will, so no late copy can follow the cancel.
@@ -163,6 +172,13 @@ export class WorkerRelay {
       default:
         throw malformed();
     }
+  }
+
+  #policyOf(queue: string, declared: RelayedCommand["declared"]): CallSettings {
+    if (declared === undefined || !hasFeature(this.#context.state, "reclaimedPolicies")) return {};
+    const { 0: policy, 1: version } = Object(declared);
+    if (!isQueuePolicy(policy) || !count(version)) throw malformed();
+    return { policy: policiesOf(this.#context).relayed(queue, policy, version) };
   }
 
   #count(queue: string, session: number): void {
