@@ -130,7 +130,7 @@ export interface Store<V> {
    */
   update(
     key: string,
-    change: (old: V | undefined) => V | undefined | UpdateInstruction<V>,
+    change: (old: V | undefined) => V | undefined | UpdateInstruction<V | undefined>,
     options?: WriteOptions,
   ): Promise<V | undefined>;
   /**

@@ -10,12 +10,14 @@ const INSTRUCTION: unique symbol = Symbol.for("@ck/cluster updateInstruction");
 
 /** The result of {@link withTtl}, or {@link UNCHANGED}. It is no value: only `update` accepts it. */
 export interface UpdateInstruction<V> {
-  /** The content, which is private. */
-  readonly [INSTRUCTION]: Content<V>;
+  /** The new value, if there is one. */
+  readonly value?: V | undefined;
+  /** Throws a `TypeError`, so that an instruction is never stored by mistake. */
+  toJSON(): never;
 }
 
 /** The meaning of an update function's result. */
-export interface Content<V> {
+interface Content<V> {
   readonly keepsValue: boolean;
   readonly value?: V | undefined;
   /** 0 is no expiry. If it is absent, an existing key keeps its TTL. */
@@ -23,7 +25,7 @@ export interface Content<V> {
 }
 
 function instructionOf<V>(content: Content<V>): UpdateInstruction<V> {
-  return Object.freeze({ [INSTRUCTION]: content, toJSON: refuseAsValue });
+  return Object.freeze({ ...content, [INSTRUCTION]: true, toJSON: refuseAsValue });
 }
 
 function refuseAsValue(): never {
@@ -82,6 +84,6 @@ export function withTtl<V = never>(
 /** Interprets the result of an update's function. */
 export function contentOf<V>(result: V | undefined | UpdateInstruction<V>): Content<V> {
   return typeof result === "object" && result !== null && INSTRUCTION in result
-    ? result[INSTRUCTION]
-    : { keepsValue: false, value: result };
+    ? result as unknown as Content<V>
+    : { keepsValue: false, value: result as V | undefined };
 }

@@ -94,7 +94,7 @@ export function clientStore<V>(
 
   async function swapUntilDone(
     key: string,
-    change: (old: V | undefined) => V | undefined | UpdateInstruction<V>,
+    change: (old: V | undefined) => V | undefined | UpdateInstruction<V | undefined>,
     [options, own]: ReturnType<typeof split>,
   ): Promise<V | undefined> {
     const { timeoutMs } = session.context.settings;

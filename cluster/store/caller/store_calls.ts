@@ -202,7 +202,7 @@ export class StoreCalls {
 
   async update<V>(
     key: string,
-    change: (old: V | undefined) => V | undefined | UpdateInstruction<V>,
+    change: (old: V | undefined) => V | undefined | UpdateInstruction<V | undefined>,
     options: WriteOptions,
   ): Promise<V | undefined> {
     if (typeof change !== "function") invalid("'change' must be a function", change);
