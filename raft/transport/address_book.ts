@@ -61,6 +61,11 @@ export class AddressBook {
     this.#advertised.set(id, address);
   }
 
+  /** Drops a former member's advertised address. It advertises one again with each new stream. */
+  forget(id: NodeId): void {
+    this.#advertised.delete(id);
+  }
+
   /** Rotates to the next address after a failed dial, unless another stream already has. */
   dialFailed(id: NodeId, address: string): void {
     if (this.of(id) === address) this.#failedDials.set(id, (this.#failedDials.get(id) ?? 0) + 1);

@@ -114,6 +114,7 @@ export class RaftTransport {
   readonly #held: HeldAppends | undefined;
   readonly #accepted: AcceptedStreams;
   readonly #controller = new AbortController();
+  #cancelDrop: (() => void) | undefined;
   readonly #counts = {
     framesSent: 0,
     bytesSent: 0,
@@ -184,22 +185,37 @@ export class RaftTransport {
     addresses: ReadonlyMap<NodeId, string>,
     eager: Iterable<NodeId> = addresses.keys(),
   ): void {
-    const now = this.#options.clock.now();
     const before = new Map([...this.#peers.keys()].map((id) => [id, this.#addresses.of(id)]));
     this.#addresses.configure(addresses);
-    for (const [id, { control, append }] of this.#peers) {
-      const moved = addresses.has(id) && this.#addresses.of(id) !== before.get(id);
-      const usedAt = Math.max(control.usedAt, append.usedAt);
-      const left = !addresses.has(id) && now - usedAt >= FORMER_MEMBER_IDLE_MS;
-      if (left) this.#accepted.forget(id);
-      if (moved || left) this.#forget(id);
+    for (const [id, address] of before) {
+      if (addresses.has(id) && this.#addresses.of(id) !== address) this.#forget(id);
     }
+    this.#dropFormerMembers();
     for (const id of eager) {
       if (id === this.#options.id) continue;
       const { control, append } = this.#peer(id);
       control.warm();
       append.warm();
     }
+  }
+
+  /** Drops the idle non-members, and sets a timer for the others. */
+  #dropFormerMembers(): void {
+    const { clock } = this.#options;
+    this.#cancelDrop?.();
+    let remains = false;
+    for (const [id, { control, append }] of this.#peers) {
+      if (this.#addresses.members.has(id)) continue;
+      if (clock.now() - Math.max(control.usedAt, append.usedAt) < FORMER_MEMBER_IDLE_MS) {
+        remains = true;
+        continue;
+      }
+      this.#accepted.forget(id);
+      this.#addresses.forget(id);
+      this.#forget(id);
+    }
+    if (!remains || this.#controller.signal.aborted) return;
+    this.#cancelDrop = clock.setTimer(FORMER_MEMBER_IDLE_MS, () => this.#dropFormerMembers());
   }
 
   /** Yields each peer with an inbound or outbound stream, and its storage ID. */
@@ -270,6 +286,7 @@ export class RaftTransport {
         control.close();
         append.close();
       }
+      this.#cancelDrop?.();
       this.#held?.clear();
       this.#entries.clear();
       this.#accepted.close();

@@ -352,7 +352,6 @@ describe("raft transport queues", () => {
     await settle();
     assertEquals(b.raft.stats.streamsAccepted, 2); // kept open to replicate the removal
     await clock.advance(30_000);
-    b.raft.members(members);
     await settle();
     assertEquals(b.raft.stats.streamsAccepted, 0);
     await a.raft.close();
