@@ -16,11 +16,18 @@ export class DirtyKeys {
     this.#log = log;
   }
 
+  /** Frees an index that is due to be rebuilt. No further read may come to do that. */
+  trim(): void {
+    if (this.#positions.size > 0 && this.#log.commitIndex >= this.#rebuildIndex) {
+      this.#positions.clear();
+    }
+  }
+
   has(key: string): boolean {
     const { commitIndex, lastIndex } = this.#log;
     const positions = this.#positions;
     if (commitIndex >= this.#rebuildIndex) {
-      if (positions.size > 0) positions.clear();
+      this.trim();
       if (commitIndex === lastIndex) return false;
       this.#indexed = commitIndex;
       this.#rebuildIndex = lastIndex;

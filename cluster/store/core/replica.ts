@@ -142,6 +142,7 @@ export class Replica {
         this.deduplication.add(change.request, resultOf(change), change.timeMs);
       }
     }
+    this.#dirtyKeys?.trim();
     this.persist?.(["done", end]);
   }
 
