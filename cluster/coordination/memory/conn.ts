@@ -28,7 +28,8 @@ export class SimConn implements Conn {
     this.#network = network;
     this.place = place;
     this.remoteAddr = remoteAddr;
-    network.conns.add(this);
+    // A dial can outlast its process. Nothing would end it, and it would keep that process in memory.
+    if (!place.process.dead) network.conns.add(this);
   }
 
   get from(): string {
