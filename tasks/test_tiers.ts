@@ -95,8 +95,11 @@ export function testFiles(): string[] {
   return codeFiles().filter((path) => path.endsWith("_test.ts"));
 }
 
-/** Tasks run only on Deno, and `determinism_test.ts` compares the simulator's traces itself. */
-const TOOLING = /^(sim|tasks|bench|tests\/released)\//;
+/**
+ * Tasks run only on Deno, and `determinism_test.ts` compares the simulator's traces itself. The tests
+ * of growth count the same objects on every runtime.
+ */
+const TOOLING = /^(sim|tasks|bench|tests\/(growth|released))\//;
 /** Tests that do I/O declare it with `needs()`, `needsEtcd()` or the like. */
 const IO =
   /\bneeds([A-Z]\w*)?\((?!"env"\))|"node:(fs|net|tls|dns|dgram|http|child_process|worker_threads)/;

@@ -708,6 +708,8 @@ for (
     "tests/embedding/sanitizers_test.ts",
     "tests/embedding/shutdown_test.ts",
     "tests/growth/due_work_test.ts",
+    "tests/growth/levels_test.ts",
+    "tests/growth/members_test.ts",
     "tests/interop/driver_test.ts",
     "tests/monitoring_test.ts",
     "tests/readme_test.ts",

@@ -11,10 +11,11 @@ export async function clusterWithClient(names: string, options: object): Promise
   const env = await clusterOf(names, { secret, logger: false, ...options });
   const [member] = env.members;
   const { state: { hash }, view } = runtimeOf(member);
+  const host = backendOf(env.world).simulatedHost("client");
   const client = await virtualClient(
-    backendOf(env.world).simulatedHost("client"),
+    host,
     { cluster: "default", hash, agreed: true, current: true, view },
     { endpoints: [member.self.addr], discover: false, secret, logger: false },
   );
-  return { ...env, member, client };
+  return { ...env, member, client, during: host.during };
 }
