@@ -30,10 +30,16 @@ import { EntriesEncoder } from "../wire/entries_codec.ts";
 import type { Lane as LaneName } from "../wire/hello.ts";
 import { encodeMessage } from "../wire/messages_codec.ts";
 import { encodeForwarded, type Forwarded } from "../wire/proposal_codec.ts";
+import type { RaftTransportStats } from "./stats.ts";
 
 export type { RaftTransportHandlers } from "./accepted_streams.ts";
 export type { SnapshotDestination } from "./snapshot_stream.ts";
-export { defaultTransportLimits, HelloRefusedError, type RaftTransportLimits };
+export {
+  defaultTransportLimits,
+  HelloRefusedError,
+  type RaftTransportLimits,
+  type RaftTransportStats,
+};
 
 /** Options of {@link RaftTransport}. */
 export interface RaftTransportOptions {
@@ -60,32 +66,6 @@ export interface RaftTransportOptions {
   /** Schedules a later event loop turn. If absent, commit notifications are never delayed. */
   readonly defer?: (callback: () => void) => void;
   readonly limits?: RaftTransportLimits;
-}
-
-/** Transport counters since startup, and gauges. */
-export interface RaftTransportStats {
-  /** Frames written to streams. */
-  readonly framesSent: number;
-  /** Frame bytes written to streams. */
-  readonly bytesSent: number;
-  /** Frames dropped because the queue was full or the stream was unavailable or failed. */
-  readonly framesDropped: number;
-  /** Streams opened to members. */
-  readonly streamsOpened: number;
-  /** Streams that broke, or could not be opened. */
-  readonly streamsFailed: number;
-  /** Frames received. */
-  readonly framesReceived: number;
-  /** Received appends dropped because of the local write backlog. */
-  readonly appendsDropped: number;
-  /** Bytes of snapshots sent. */
-  readonly snapshotBytesSent: number;
-  /** Bytes of snapshots received. */
-  readonly snapshotBytesReceived: number;
-  /** Bytes queued across all peers. */
-  readonly queuedBytes: number;
-  /** Open inbound streams. */
-  readonly streamsAccepted: number;
 }
 
 /** The idle timeout of lanes to former members. */

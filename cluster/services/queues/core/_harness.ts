@@ -10,7 +10,8 @@ import {
   encodeCommand,
 } from "./commands.ts";
 import { loadTasks } from "./load.ts";
-import { PartitionQueues, type Step } from "./partition_queues.ts";
+import { PartitionQueues } from "./partition_queues.ts";
+import type { Step } from "./step.ts";
 import type { TaskIndex } from "./task_index.ts";
 
 /** `a1` is a task of the key `a`; an id without a digit has no key. */

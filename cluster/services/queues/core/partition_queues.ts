@@ -10,6 +10,7 @@ import type { QueueRecord } from "../../../coordination/core/state.ts";
 import type { Write } from "../../../store/core/change.ts";
 import type { Outcome } from "../../../store/core/evaluate.ts";
 import { THRESHOLDS } from "../../../store/core/thresholds.ts";
+import { retryDelayMs } from "./backoff.ts";
 import {
   type AddRefusal,
   type Claimed,
@@ -25,7 +26,6 @@ import {
 import type { KeyLine } from "./key_line.ts";
 import { endOfWindowMs } from "./rate.ts";
 import {
-  type Claim,
   encodeTask,
   headerOf,
   LAST_TOKEN,
@@ -39,6 +39,7 @@ import {
   tokenOf,
 } from "./records.ts";
 import { keepsFailure, Pace, shortenedError } from "./room.ts";
+import type { Step } from "./step.ts";
 import { Task } from "./task.ts";
 import { TaskIndex } from "./task_index.ts";
 
@@ -50,34 +51,8 @@ const FULL_RESULT_BYTES = 256;
 const MAX_EXPIRED = 1_024;
 const MAX_CLAIM_BYTES = 1024 * 1024;
 const MAX_RECOVERED = 4_096;
-const MAX_BACKOFF_MS = 3_600_000;
 const CRASHED = "The worker's member stopped or lost its lease";
 const STALLED = "The client worker stopped, or was silent for 'stalledAfterMs'";
-
-/** The context of one command. */
-export interface Step {
-  readonly wallMs: number;
-  /** The bytes that the command's queue takes on this member. */
-  readonly queueBytes: number;
-  /** Whether the details of errors are stored, as they are from protocol level 3. */
-  readonly keepsDetails: boolean;
-  /** Whether crashes make tasks suspects, as they do from protocol level 4. */
-  readonly marksSuspects: boolean;
-  /** Whether a report may rule out further attempts, as it may from protocol level 5. */
-  readonly acceptsFinalReports: boolean;
-  /** Whether a member's memory budget refuses new tasks of the queue. */
-  readonly isFull: boolean;
-  /**
-   * The used share of the memory budget, with uncommitted writes, on the fullest member with a
-   * replica.
-   */
-  readonly share: number;
-  readonly budgetBytes: number;
-  /** Limits the tasks that `claim`, `expire` and `recover` change. @default {Infinity} */
-  readonly maxTasks?: number;
-  /** Selects the claims that `recover` ends. @default {all} */
-  readonly isAbandoned?: (claim: Claim) => boolean;
-}
 
 type CommandOf<Type> = Extract<Command, { readonly type: Type }>;
 
@@ -411,15 +386,4 @@ export class PartitionQueues {
  */
 function isAtMaxBytes({ policy: { maxBytes }, bytes }: TaskIndex, { queueBytes }: Step): boolean {
   return maxBytes !== undefined && Math.max(queueBytes, bytes) >= maxBytes;
-}
-
-/**
- * Returns the delay before the next attempt. It doubles with each attempt, up to an hour or to
- * `backoffMs` if that is longer. Jitter takes off up to half, and comes from a hash of the token,
- * since a core draws no random numbers.
- */
-function retryDelayMs(backoffMs: number, attempt: number, token: number): number {
-  const limitMs = Math.max(MAX_BACKOFF_MS, backoffMs);
-  const jitter = (Math.imul(token, 0x9e3779b1) >>> 0) / 2 ** 33;
-  return Math.ceil(Math.min(backoffMs * 2 ** Math.min(attempt - 1, 32), limitMs) * (1 - jitter));
 }

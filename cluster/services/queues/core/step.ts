@@ -1,0 +1,26 @@
+import type { Claim } from "./records.ts";
+
+/** The context of one command. */
+export interface Step {
+  readonly wallMs: number;
+  /** The bytes that the command's queue takes on this member. */
+  readonly queueBytes: number;
+  /** Whether the details of errors are stored, as they are from protocol level 3. */
+  readonly keepsDetails: boolean;
+  /** Whether crashes make tasks suspects, as they do from protocol level 4. */
+  readonly marksSuspects: boolean;
+  /** Whether a report may rule out further attempts, as it may from protocol level 5. */
+  readonly acceptsFinalReports: boolean;
+  /** Whether a member's memory budget refuses new tasks of the queue. */
+  readonly isFull: boolean;
+  /**
+   * The used share of the memory budget, with uncommitted writes, on the fullest member with a
+   * replica.
+   */
+  readonly share: number;
+  readonly budgetBytes: number;
+  /** Limits the tasks that `claim`, `expire` and `recover` change. @default {Infinity} */
+  readonly maxTasks?: number;
+  /** Selects the claims that `recover` ends. @default {all} */
+  readonly isAbandoned?: (claim: Claim) => boolean;
+}
