@@ -135,6 +135,7 @@ describe("salvage", needs("posix", "net", "read", "write", "run", "env", "sys"),
     const policiesOf = ({ stores, queues }) =>
       [...stores, ...queues].map((one) => ({ ...one, declaredVersion: one.declaredVersion > 0 }));
     assertEquals(policiesOf(runtimeOf(fresh).state), policiesOf(had.state));
+    const { stores, queues } = runtimeOf(fresh).state;
     assertEquals([stores.length, queues.length, fresh.setting("limit").value], [1, 1, 7n]);
     const task = Promise.withResolvers();
     const worker = queue(fresh, "mail", { keepResultMs: 3_000 }).work(({ data }) =>

@@ -710,6 +710,7 @@ for (
     "tests/growth/due_work_test.ts",
     "tests/growth/levels_test.ts",
     "tests/growth/members_test.ts",
+    "tests/growth/policies_test.ts",
     "tests/interop/driver_test.ts",
     "tests/monitoring_test.ts",
     "tests/readme_test.ts",

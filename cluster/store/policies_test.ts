@@ -229,6 +229,25 @@ describe("a policy", () => {
     assertEquals(runs, 1);
   });
 
+  it("that finds no room holds back its worker until there is some", async () => {
+    const { world, members: [a], join } = await clusterOf("a");
+    const limited = queue(a, "x", { perKey: { rate: { limit: 1, windowMs: 60_000 } } });
+    await limited.stats();
+    await reclaim(a, "queues", "x");
+    const runtime = runtimeOf(a),
+      pause = (name, paused) => runtime.propose({ type: "configureQueue", name, paused });
+    await during(a, Promise.all(range(MAX_POLICIES).map((i) => pause(`${i}`, true))));
+    const producer = await join("b");
+    for (const i of range(5)) await queue(producer, "x").add(i, { key: "k" });
+    let runs = 0;
+    limited.work(() => runs++, { concurrency: 5 });
+    await world.advance(5_000);
+    assertEquals(runs, 0);
+    await during(a, pause("0", false));
+    await world.advance(15_000);
+    assertEquals(runs, 1);
+  });
+
   it("is dropped only by a well-formed request", async () => {
     const { members: [a] } = await clusterOf("a");
     for (const body of [{}, { store: 1 }, { queue: null }, { store: "s", queue: "q" }]) {

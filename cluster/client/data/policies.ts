@@ -77,11 +77,15 @@ export class ClientPolicies {
     const isLost = (declaration: object) =>
       link.clusterId !== "" &&
       (this.#clusterIds.get(declaration) || link.clusterId) !== link.clusterId;
-    const requests = [...this.#kinds].flatMap(([{ all }, requestOf]) =>
-      [...all.values()].filter(isLost)
-        .map((one) => this.#restoreOne(link, one, requestOf(one as Declaration<never>, true)))
+    const lost = [...this.#kinds].flatMap(([{ all }, requestOf]) =>
+      [...all.values()].filter(isLost).map((one) => [one as Declaration<never>, requestOf] as const)
     );
-    if (requests.length === 0) this.#complete.add(link);
+    // Leaders refuse a write that names the version of a policy which they lack.
+    const checksVersions = hasFeature(link.routing ?? {}, "reclaimedPolicies");
+    if (lost.every(([{ version }]) => checksVersions && version > 0)) this.#complete.add(link);
+    const requests = lost.map(([one, requestOf]) =>
+      this.#restoreOne(link, one, requestOf(one, true))
+    );
     const restored = Promise.all(requests);
     this.#restored.set(link, restored);
     restored.then(() => this.#complete.add(link), () => this.#restored.delete(link));

@@ -120,7 +120,7 @@ async function propose(
 }
 
 /** Earlier releases and levels expect the writes of such a store to succeed. */
-function refuse(context: StoreContext, { declaredVersion }: ConfigureStore): number {
+function refuse(context: StoreContext, { declaredVersion, order }: ConfigureStore): number {
   if (declaredVersion !== undefined && hasFeature(context.state, "reclaimedPolicies")) {
     throw tooManyPolicies(CONFIGURE, "stores");
   }
@@ -128,6 +128,10 @@ function refuse(context: StoreContext, { declaredVersion }: ConfigureStore): num
     context,
     "a store's evict and maxBytes are ignored, as 1,024 stores have a policy: use key prefixes in fewer stores",
   );
+  // No call waits for the member's own declaration at this level, and its next handle tries again.
+  if (order === undefined && declaredVersion !== undefined) {
+    throw tooManyPolicies(CONFIGURE, "stores");
+  }
   return 0;
 }
 

@@ -28,13 +28,14 @@ interface Slot {
 
 /** Knows the policies in the state that this member's leaders have applied. */
 export class PolicyGate implements PolicyCheck {
-  readonly slots: Record<PolicyKind, ReadonlyMap<string, Slot>> = {
+  readonly slots: Record<PolicyKind, Map<string, Slot>> = {
     stores: new Map(),
     queues: new Map(),
   };
   /** Set by the service of queues. Yields the queues that have a worker on this member or its clients. */
   workedQueues: () => Iterable<string> = () => [];
   readonly #context: Pick<MemberContext, "propose">;
+  readonly #marks: Record<PolicyKind, number> = { stores: 0, queues: 0 };
   #state: State = NO_STATE;
   #hasMarks = false;
 
@@ -48,18 +49,10 @@ export class PolicyGate implements PolicyCheck {
     if (state.stores === previous.stores && state.queues === previous.queues) return;
     // A member that has just started knows nothing about the use of a policy.
     const usedVersion = previous === NO_STATE ? 0 : state.version;
-    this.#hasMarks = false;
     for (const kind of POLICY_KINDS) {
-      const slots = new Map<string, Slot>();
-      for (const record of state[kind] ?? []) {
-        const slot = this.slots[kind].get(record.name) ??
-          { record, usedVersion, isUnmarking: false };
-        slot.record = record;
-        slots.set(record.name, slot);
-        this.#hasMarks ||= record.markedVersion !== undefined;
-      }
-      this.slots[kind] = slots;
+      if (state[kind] !== previous[kind]) this.#index(kind, state[kind] ?? [], usedVersion);
     }
+    this.#hasMarks = this.#marks.stores + this.#marks.queues > 0;
   }
 
   /** Returns why an operation must not be executed now. */
@@ -79,6 +72,20 @@ export class PolicyGate implements PolicyCheck {
     if (slot.record.markedVersion === undefined) return undefined;
     this.#unmark(kind, slot);
     return REFUSED.busy;
+  }
+
+  #index(kind: PolicyKind, records: readonly PolicyRecord[], usedVersion: number): void {
+    const slots = this.slots[kind];
+    this.#marks[kind] = 0;
+    for (const record of records) {
+      const slot = slots.get(record.name);
+      if (slot === undefined) slots.set(record.name, { record, usedVersion, isUnmarking: false });
+      else slot.record = record;
+      if (record.markedVersion !== undefined) this.#marks[kind]++;
+    }
+    if (slots.size === records.length) return;
+    const names = new Set(records.map(({ name }) => name));
+    for (const name of slots.keys()) if (!names.has(name)) slots.delete(name);
   }
 
   /** After a failure, the write's next attempt proposes it again. */

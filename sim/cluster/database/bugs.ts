@@ -141,11 +141,19 @@ export const databaseBugs: readonly ClusterBug[] = [
     "entries.tables.has(namespace)",
     "false",
   ]),
-  bug("write-before-policy", "A handle writes before its policy is committed.", [
-    "cluster/store/database/database.ts",
-    "this.pendingPolicies.size > 0",
-    "false",
-  ]),
+  {
+    name: "write-before-policy",
+    what: "A handle writes before its policy is committed.",
+    patches: [{
+      file: "cluster/store/database/database.ts",
+      search: "this.pendingPolicies.size > 0",
+      replace: "false",
+    }, {
+      file: "cluster/store/caller/policy.ts",
+      search: 'holdsCalls: () => hasFeature(context.state, "reclaimedPolicies")',
+      replace: "holdsCalls: () => false",
+    }],
+  },
   // Locks and singletons
   bug("ticket-trusted-after-load", "A caller waits on a ticket that the database has lost.", [
     "cluster/services/jobs/engine/lock_client.ts",

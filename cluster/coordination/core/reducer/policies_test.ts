@@ -46,6 +46,7 @@ for (const kind of Object.keys(KINDS)) {
       declare(1, 0);
       declare(1, 0, { name: "other" });
       const all = log.state[kind];
+      declare(1, 0);
       drop();
       step("keep");
       assertStrictEquals(log.state[kind], all);
@@ -191,6 +192,13 @@ describe("a reclaim", () => {
       assertEquals(log.state.persistence, evict ? number : persistence);
     }
   });
+});
+
+it("any option of an earlier release satisfies all declarations", () => {
+  for (const option of [{ evict: true }, { maxBytes: 1 }, { persist: false }]) {
+    assertEquals(policyVersionOf({ name: "x", evict: false, ...option }), Infinity);
+  }
+  assertEquals(policyVersionOf({ name: "x", evict: false }), 0);
 });
 
 it("committedVersion() never exceeds what a leader will have", () => {
