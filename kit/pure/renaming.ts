@@ -27,7 +27,7 @@ type Direction = keyof AnyRenaming;
 type KeyOfAny<T> = T extends unknown ? keyof T & string : never;
 
 /** For values whose stored names are those of the code. */
-export const UNCHANGED: Renaming<unknown> = renaming(() => (value) => value);
+export const UNCHANGED: Renaming<unknown> = /* @__PURE__ */ renaming(() => (value) => value);
 
 /**
  * Renames the fields of an object.

@@ -82,8 +82,8 @@ async function modules(format, folder, groups) {
         ? "client/data.js"
         : "_/[name].js",
     // Not minified: that saves no memory, and Node would print a whole file as an error's source
-    // line.
-    comments: false,
+    // line. The annotations let an application's bundler drop the unused parts of a merged chunk.
+    comments: { annotation: true, jsdoc: false, legal: false },
     sourcemap: true,
     sourcemapExcludeSources: true, // the package contains the sources
   });

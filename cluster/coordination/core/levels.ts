@@ -14,7 +14,7 @@ export const MAX_PROTOCOL = 8;
 /** A profile, member record or hello. */
 type Announcer = Pick<Profile, "protocols" | "persists">;
 
-const COMMAND_FEATURES: Readonly<Record<Command["type"], Feature>> = Object.freeze({
+const COMMAND_FEATURES: Readonly<Record<Command["type"], Feature>> = /* @__PURE__ */ Object.freeze({
   bootstrap: "base",
   join: "base",
   open: "base",

@@ -15,20 +15,25 @@ export function groupOf(...parts: readonly string[]): string {
 export const JOBS_GROUP: string = /* @__PURE__ */ groupOf("jobs");
 
 /** The group of all queues' tasks. */
-export const TASKS: string = groupOf("tasks");
+export const TASKS: string = /* @__PURE__ */ groupOf("tasks");
 /** The group of the states of those tasks that were claimed before. */
-export const TASK_STATES: string = groupOf("task states");
+export const TASK_STATES: string = /* @__PURE__ */ groupOf("task states");
 /** The group of the results of tasks. */
-export const TASK_RESULTS: string = groupOf("task results");
+export const TASK_RESULTS: string = /* @__PURE__ */ groupOf("task results");
 /** The group of the recent claims of rate-limited keys. */
-export const TASK_RATES: string = groupOf("task rates");
+export const TASK_RATES: string = /* @__PURE__ */ groupOf("task rates");
 /** The namespaces whose keys name a queue after their group. */
-export const QUEUE_NAMESPACES: readonly string[] = [TASKS, TASK_STATES, TASK_RESULTS, TASK_RATES]
+export const QUEUE_NAMESPACES: readonly string[] = /* @__PURE__ */ [
+  TASKS,
+  TASK_STATES,
+  TASK_RESULTS,
+  TASK_RATES,
+]
   .map(namespaceOf);
 
 /** The group of all that BullMQ's queues store. */
-export const BULLMQ: string = groupOf("bullmq");
-export const BULLMQ_NAMESPACE: string = namespaceOf(BULLMQ);
+export const BULLMQ: string = /* @__PURE__ */ groupOf("bullmq");
+export const BULLMQ_NAMESPACE: string = /* @__PURE__ */ namespaceOf(BULLMQ);
 
 /** The namespace of the storage of objects, each of which has a group. */
 export const OBJECTS_NAMESPACE: string = /* @__PURE__ */ namespaceOf(
@@ -44,7 +49,7 @@ export function kindPrefixesOf(kind: string): { storage: string; alarms: string 
 }
 
 /** The group of the claims of `getOrSet`. */
-export const CLAIMS: string = groupOf("claims");
+export const CLAIMS: string = /* @__PURE__ */ groupOf("claims");
 
 /** Whether a key belongs to a group, not to a store. */
 export function isGrouped(key: string): boolean {

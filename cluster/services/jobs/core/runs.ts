@@ -83,8 +83,14 @@ export interface RunsOptions {
 export const PREFIX = "job ";
 /** A disposal that precedes the end of its member by less than this is part of a restart. */
 const SHUTDOWN_WINDOW_MS = 60_000;
-const NO_RUNS = Object.freeze({ done: 0, failed: 0, lost: 0, missed: 0, skipped: 0 });
-const WARNINGS = Object.freeze({
+const NO_RUNS = /* @__PURE__ */ Object.freeze({
+  done: 0,
+  failed: 0,
+  lost: 0,
+  missed: 0,
+  skipped: 0,
+});
+const WARNINGS = /* @__PURE__ */ Object.freeze({
   lost: "a run of a job was lost with its member; 'retry: true' would restart it",
   missed: "runs of a job were missed, as no member could start them in time",
   skipped: "runs of a job were skipped, as the previous run was still running",

@@ -10,10 +10,12 @@ import type { JobRecord } from "../core/runs.ts";
 import type { JobsRequest } from "../messages.ts";
 
 const NAMES = { epoch: "reign", grant: "turn" } as const;
-const GRANT = fields<AnyGrant>({ epoch: NAMES.epoch });
+const GRANT = /* @__PURE__ */ fields<AnyGrant>({ epoch: NAMES.epoch });
 
 /** Any value that a core saves. Only grants and the records of jobs have other stored names. */
-export const RECORD = fields<AnyGrant | JobRecord>(NAMES, { grant: GRANT }) as Renaming<unknown>;
+export const RECORD = /* @__PURE__ */ fields<AnyGrant | JobRecord>(NAMES, {
+  grant: GRANT,
+}) as Renaming<unknown>;
 
 /** A request between members. `heldLocks` is newer than the others, and has the code's names. */
 export const REQUEST: Renaming<JobsRequest> = {

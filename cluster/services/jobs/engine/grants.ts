@@ -10,11 +10,12 @@ import type { Timeouts } from "../../../../kit/scheduling/timeouts.ts";
 import { LazyHeld } from "../../../coordination/lazy_held.ts";
 
 /** Names the kinds of grants in messages. */
-export const KIND_LABELS: Readonly<Record<AnyGrant["kind"], string>> = Object.freeze({
-  lock: "lock",
-  duty: "singleton",
-  job: "job",
-});
+export const KIND_LABELS: Readonly<Record<AnyGrant["kind"], string>> = /* @__PURE__ */ Object
+  .freeze({
+    lock: "lock",
+    duty: "singleton",
+    job: "job",
+  });
 
 /** Identifies a partition's data. Changes whenever stored data may have been lost. */
 export function dataGenerationOf({ state }: MemberContext, partition: number): string {
