@@ -9,7 +9,8 @@
  * `mounted` in a default server, beside `join()`; `lru`, hit rates; `scale`, from 3 to 10 members; `http`, a plain route; `sync`,
  * that example over HTTP; `move`, data goes to a new member under writes; `kill`, how long writes pause;
  * `restart`, a killed member takes back 300,000 BullMQ jobs, three times with adds and three without. With `persist`, on a PostgreSQL
- * that they start: `postgres-writes`, `postgres-reads`, `postgres-queues` and `postgres-recovery`.
+ * that they start: `postgres-writes`, `postgres-reads`, `postgres-queues`, `postgres-recovery` and `postgres-idle`, the
+ * traffic of idle members.
  *
  * `memory`, `disk` and `restart` run the built package, and take each `--release`, such as 0.3.0, as a further side. In the first two and in
  * `reads`, `mounted` and `encryption`, the sides take turns in slices of 400 ms until each has run for `--seconds`.
@@ -36,6 +37,7 @@ import { syncExample } from "./data/sync_example.ts";
 import { kill, move } from "./data/under_writes.ts";
 import { contention, lru, partitions, scale } from "./data/workloads.ts";
 import {
+  postgresIdle,
   postgresQueues,
   postgresReads,
   postgresRecovery,
@@ -70,6 +72,7 @@ const parts = new Map<string, (bench: Bench) => Promise<Rows>>([
   ["postgres-reads", postgresReads],
   ["postgres-queues", postgresQueues],
   ["postgres-recovery", postgresRecovery],
+  ["postgres-idle", postgresIdle],
 ]);
 
 help(import.meta.url);

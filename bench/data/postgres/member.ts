@@ -29,7 +29,7 @@ export const functions = {
   async openQueue(name: QueueName, url: string): Promise<void> {
     subject = await QUEUES[name](url);
   },
-  async join(connectionString: string, persist: boolean): Promise<void> {
+  async join(connectionString: string, persist: boolean, secret: string = ""): Promise<void> {
     pool = new pg.Pool({ connectionString, max: 13 });
     const coordination = postgres({ pool, persist });
     cluster = await Cluster.join({
@@ -37,6 +37,7 @@ export const functions = {
       listen: "127.0.0.1:0",
       coordination,
       logger: false,
+      ...secret && { secret },
     });
   },
   async settled(count: number): Promise<void> {
@@ -49,6 +50,7 @@ export const functions = {
       if (++tries > 2_000) throw new Error(`not settled: ${cluster.health.reasons}`);
     }
   },
+  version: (): number => cluster.version,
   run(kind: "set" | "get" | "upsert", callers: number, ms: number): Promise<Done> {
     const store = cluster.store("load");
     const upsert =

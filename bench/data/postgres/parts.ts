@@ -1,10 +1,8 @@
 /** Persistence in one PostgreSQL with fsync, beside other ways to use that database. */
 import { readFileSync } from "node:fs";
 import { setTimeout } from "node:timers/promises";
-import {
-  startPostgres,
-  type TestPostgres,
-} from "../../../cluster/coordination/postgres/_harness.ts";
+import { Relay } from "../../../cluster/coordination/external/_harness_relay.ts";
+import { startPostgres } from "../../../cluster/coordination/postgres/_harness.ts";
 import { type Remote, startRemote } from "../../../tests/support/remote.ts";
 import { commands } from "../../commands.ts";
 import { installPeers } from "../../objects/peers/packages.ts";
@@ -31,8 +29,13 @@ function spawn({ command }: Bench, count: number): Processes {
   });
 }
 
-async function join(all: Processes, { url }: TestPostgres, persist: boolean = true): Promise<void> {
-  await Promise.all(all.map((one) => one.call("join", url, persist)));
+async function join(
+  all: Processes,
+  { url }: { readonly url: string },
+  persist: boolean = true,
+  secret: string = "",
+): Promise<void> {
+  await Promise.all(all.map((one) => one.call("join", url, persist, secret)));
   await Promise.all(all.map((one) => one.call("settled", all.length)));
 }
 
@@ -176,6 +179,41 @@ export async function postgresRecovery(bench: Bench): Promise<Rows> {
         Number(/VmHWM:\s+(\d+)/.exec(readFileSync(`/proc/${successor.pid}/status`, "utf8"))![1]) *
         1_024 / 1e6,
     };
+  }
+  return rows;
+}
+
+/** The traffic of idle members, through a counting proxy. It includes no headers of TCP, IP or TLS. */
+export async function postgresIdle(bench: Bench): Promise<Rows> {
+  const rows: Rows = {};
+  for (const way of ["direct", "PgBouncer"]) {
+    for (const [members, persist] of [[1, false], [1, true], [3, true]] as const) {
+      await using server = await startPostgres();
+      using relay = await Relay.to(way === "direct" ? server.url : server.bouncerUrl);
+      await using all = spawn(bench, members);
+      await join(all, relay, persist, "its hash is part of each heartbeat");
+      if (persist) await all[0]!.call("fill", 1_000);
+      const read = async () => ({
+        version: await all[0]!.call("version"),
+        ...relay.bytes,
+        chunks: relay.chunks,
+        atMs: performance.now(),
+      });
+      let start, before, after;
+      // Members poll faster for a while after a change of the state.
+      do {
+        start = await read();
+        before = await setTimeout(LEASE_MS).then(read);
+        after = await setTimeout(bench.ms).then(read);
+      } while (start.version !== after.version);
+      const perSecond = (name: "up" | "down" | "chunks") =>
+        1_000 * (after[name] - before[name]) / (after.atMs - before.atMs) / members;
+      rows[`${way}, ${members} ${persist ? "with" : "without"} \`persist\``] = {
+        "MB a day for each member": (perSecond("up") + perSecond("down")) * 86_400 / 1e6,
+        "of those from PostgreSQL": perSecond("down") * 86_400 / 1e6,
+        "round trips a second": perSecond("chunks") / 2,
+      };
+    }
   }
   return rows;
 }
