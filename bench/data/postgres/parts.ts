@@ -183,16 +183,16 @@ export async function postgresRecovery(bench: Bench): Promise<Rows> {
   return rows;
 }
 
-/** The traffic of idle members, through a counting proxy. It includes no headers of TCP, IP or TLS. */
+/** The traffic of idle members with `persist`, through a counting proxy. It includes no headers of TCP, IP or TLS. */
 export async function postgresIdle(bench: Bench): Promise<Rows> {
   const rows: Rows = {};
   for (const way of ["direct", "PgBouncer"]) {
-    for (const [members, persist] of [[1, false], [1, true], [3, true]] as const) {
+    for (const members of [1, 3]) {
       await using server = await startPostgres();
       using relay = await Relay.to(way === "direct" ? server.url : server.bouncerUrl);
       await using all = spawn(bench, members);
-      await join(all, relay, persist, "its hash is part of each heartbeat");
-      if (persist) await all[0]!.call("fill", 1_000);
+      await join(all, relay, true, "its hash is part of each heartbeat");
+      await all[0]!.call("fill", 1_000);
       const read = async () => ({
         version: await all[0]!.call("version"),
         ...relay.bytes,
@@ -208,7 +208,7 @@ export async function postgresIdle(bench: Bench): Promise<Rows> {
       } while (start.version !== after.version);
       const perSecond = (name: "up" | "down" | "chunks") =>
         1_000 * (after[name] - before[name]) / (after.atMs - before.atMs) / members;
-      rows[`${way}, ${members} ${persist ? "with" : "without"} \`persist\``] = {
+      rows[`${way}, members: ${members}`] = {
         "MB a day for each member": (perSecond("up") + perSecond("down")) * 86_400 / 1e6,
         "of those from PostgreSQL": perSecond("down") * 86_400 / 1e6,
         "round trips a second": perSecond("chunks") / 2,

@@ -74,6 +74,7 @@ export class Election {
       prefix: keys.prefix,
       heartbeatKey: keys.controller,
       quietMs: options.timing.renewalMs,
+      isWriter: () => this.#term?.begun === true,
       onUpdate: () => {
         runStep(() => this.#read(), options.fail);
         onUpdate();

@@ -29,6 +29,8 @@ export interface MirrorOptions {
   readonly heartbeatKey: string;
   /** The longest time for which the cache goes unverified. */
   readonly quietMs: number;
+  /** Whether this process makes all changes now, so that a mirror that polls may do so less often. */
+  readonly isWriter?: () => boolean;
   /** Called when the cache was updated or verified. */
   readonly onUpdate: () => void;
   /** Called when an attempt fails, before the retry. */

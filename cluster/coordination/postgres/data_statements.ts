@@ -95,7 +95,7 @@ export class DataStatements {
     this.#cluster = hash(this.#label).slice(0, CLUSTER_LENGTH);
   }
 
-  /** Returns the heads as {@link heads} does, with their `value`. Sorting avoids deadlocks. */
+  /** Returns the `id`, `epoch`, `revision` and `value` of each head. Sorting avoids deadlocks. */
   fence(fences: readonly Fence[], mayMove: boolean): readonly Statement[] {
     const sorted = fences.toSorted((a, b) => a.partition - b.partition);
     const given = "unnest($1::text[], $2::bigint[], $3::bigint[]) AS given (id, epoch, revision)";
@@ -135,11 +135,14 @@ export class DataStatements {
     ];
   }
 
-  /** Returns `id`, `epoch` and `revision`. */
-  heads(partitions: readonly number[]): readonly Statement[] {
+  /** Returns `fences` for {@link parseFences}. It is compact, since idle leaders run it once a lease. */
+  fences(partitions: readonly number[]): readonly Statement[] {
     return [USE_INDEX, [
-      `SELECT id, epoch::text, revision::text FROM ${this.#heads} WHERE id = ANY($1::text[])`,
-      `{${partitions.map((one) => this.#head(one))}}`,
+      `SELECT string_agg(concat(right(id, ${PARTITION_LENGTH})::int, ' ', epoch, ' ', revision), ',') AS fences
+      FROM ${this.#heads}
+      WHERE id = ANY(ARRAY(SELECT $1 || lpad(unnest($2::text[]), ${PARTITION_LENGTH}, '0')))`,
+      `${this.#cluster}/`,
+      `{${partitions}}`,
     ]];
   }
 
@@ -239,6 +242,14 @@ export class DataStatements {
 /** The partition of a head. */
 export function partitionOf(id: string): number {
   return Number(id.slice(-PARTITION_LENGTH));
+}
+
+/** Each fence is three numbers. */
+export function parseFences(text: string): Fence[] {
+  return text.split(",").map((fence) => {
+    const [partition, epoch, revision] = fence.split(" ").map(Number) as [number, number, number];
+    return { partition, epoch, revision };
+  });
 }
 
 /** Each row of a page has five lines. */

@@ -20,6 +20,10 @@ export type Results = readonly (readonly Fields[])[];
 /** Starts each statement, and so identifies members in `pg_stat_activity`. */
 export const STATEMENT_TAG = "/* @ck/cluster */ ";
 const MAX_PREPARED_STATEMENTS = 64;
+const MAX_DESCRIBED_STATEMENTS = 1_024;
+
+/** The columns of statements that have run, by their text. A description is longer than most results. */
+const described = new Map<string, readonly string[]>();
 
 /** What `pg` passes to a custom query. */
 interface Wire {
@@ -90,7 +94,8 @@ class Pipeline {
   readonly results: Fields[][] = [];
   readonly #statements: readonly Statement[];
   readonly #prepared: Map<string, string> | undefined;
-  #columns: readonly string[] = [];
+  /** For each statement that was sent. */
+  readonly #columns: (readonly string[])[] = [];
   #rows: Fields[] = [];
 
   constructor(
@@ -111,7 +116,8 @@ class Pipeline {
       for (const [text, ...values] of this.#statements) {
         const statement = this.#prepared?.get(text) ?? this.#parse(wire, text);
         wire.bind({ statement, values: values.map((one) => one === null ? null : String(one)) });
-        wire.describe({ type: "P" });
+        this.#columns.push(described.get(text) ?? []);
+        if (!described.has(text)) wire.describe({ type: "P" });
         wire.execute({});
       }
       wire.sync();
@@ -121,16 +127,19 @@ class Pipeline {
   }
 
   handleRowDescription({ fields }: { readonly fields: readonly { name: string }[] }): void {
-    this.#columns = fields.map(({ name }) => name);
+    this.#columns[this.results.length] = fields.map(({ name }) => name);
   }
 
   handleDataRow({ fields }: { readonly fields: readonly (string | null)[] }): void {
     const row: Record<string, string | null> = {};
-    this.#columns.forEach((name, at) => row[name] = fields[at]!);
+    this.#columns[this.results.length]!.forEach((name, at) => row[name] = fields[at]!);
     this.#rows.push(row);
   }
 
   handleCommandComplete(): void {
+    const at = this.results.length;
+    if (described.size >= MAX_DESCRIBED_STATEMENTS) described.clear();
+    described.set(this.#statements[at]![0], this.#columns[at]!);
     this.results.push(this.#rows);
     this.#rows = [];
   }
@@ -147,7 +156,7 @@ class Pipeline {
   #parse(wire: Wire, text: string): string {
     let name = "";
     if (this.#prepared !== undefined && this.#prepared.size < MAX_PREPARED_STATEMENTS) {
-      name = `ck_${createHash("sha256").update(text).digest("hex").slice(0, 24)}`;
+      name = `ck${createHash("sha256").update(text).digest("base64url").slice(0, 10)}`;
       this.#prepared.set(text, name);
       wire.close({ type: "S", name });
     }

@@ -32,6 +32,8 @@ const MAX_INTERVAL_MS = 250;
 /** Changes come in bursts, so polls are this frequent for {@link BURST_MS} after one. */
 const BURST_INTERVAL_MS = 40;
 const BURST_MS = 1_000;
+/** The writer only looks for changes by hand. It learns of a successor from its next write. */
+const MAX_WRITER_INTERVAL_MS = 1_000;
 
 /** Transfers only the values that changed. */
 export class PollingMirror implements Mirror {
@@ -97,8 +99,9 @@ export class PollingMirror implements Mirror {
   }
 
   #intervalMs(): number {
-    const { clock, quietMs } = this.#options;
+    const { clock, quietMs, isWriter } = this.#options;
     if (this.#problem !== undefined) return quietMs / (this.#problem.reason === "away" ? 4 : 1);
+    if (isWriter?.()) return Math.min(quietMs, MAX_WRITER_INTERVAL_MS);
     const isBurst = clock.now() - this.#changedMs < BURST_MS;
     return Math.min(0.4 * quietMs, isBurst ? BURST_INTERVAL_MS : MAX_INTERVAL_MS);
   }

@@ -28,7 +28,9 @@ import { PrivateConnector } from "./private_connector.ts";
 import { SharedConnector } from "./shared_connector.ts";
 import {
   END_TRUNCATED_TRANSACTIONS,
+  HEARTBEAT_TAIL_LENGTH,
   identifier,
+  newStamp,
   prelude,
   slowTransactions,
   Statements,
@@ -78,6 +80,10 @@ export class PostgresKeyValue implements KeyValue {
   readonly #options: PostgresKeyValueOptions;
   #table: Promise<Table> | undefined;
   #replacedMs = -Infinity;
+  /** The last successful swap. A row with its stamp has its value, which then need not be transferred. */
+  #written:
+    | { readonly key: string; readonly value: Uint8Array; readonly stamp: string }
+    | undefined;
   /** Separate, so that leases are renewed while a commit waits for a disk or a standby. */
   readonly #lanes: Readonly<
     Record<
@@ -117,11 +123,30 @@ export class PostgresKeyValue implements KeyValue {
   }
 
   async get(key: string, signal: AbortSignal): Promise<Uint8Array | undefined> {
-    return valueOf((await this.#query("get", (sql) => sql.get(key), signal))?.[0]);
+    const known = this.#written?.key === key ? this.#written : undefined;
+    const [row] = await this.#query("get", (sql) => sql.get(key, known?.stamp), signal) ?? [];
+    return row && (valueOf(row) ?? known?.value);
   }
 
   async swap(swap: Swap, signal: AbortSignal): Promise<boolean> {
-    const build = (sql: Statements): readonly Statement[] => sql.swap(swap);
+    const stamp = newStamp();
+    const isApplied = await this.#replace(swap, stamp, signal) ||
+      await this.#swap(swap, stamp, signal);
+    if (isApplied) this.#written = { key: swap.key, value: swap.value, stamp };
+    return isApplied;
+  }
+
+  /** Tries the short statement for a heartbeat. `false` proves nothing, as the same value can have another stamp. */
+  async #replace(swap: Swap, stamp: string, signal: AbortSignal): Promise<boolean> {
+    const known = this.#written;
+    if (known?.key !== swap.key || swap.changes.length > 0) return false;
+    if (!sameValue(known.value, swap.expected)) return false;
+    const rows = await this.#query("swap", (sql) => sql.replace(swap, known.stamp, stamp), signal);
+    return rows?.length === 1;
+  }
+
+  async #swap(swap: Swap, stamp: string, signal: AbortSignal): Promise<boolean> {
+    const build = (sql: Statements): readonly Statement[] => sql.swap(swap, stamp);
     let rows = await this.#query("swap", build, signal);
     if (rows === undefined && swap.expected === undefined) {
       await this.#query("create", (sql) => sql.create(), signal);
@@ -141,14 +166,22 @@ export class PostgresKeyValue implements KeyValue {
 
   mirror(options: MirrorOptions): Mirror {
     const { prefix, heartbeatKey } = options;
+    let known: { readonly hash: string; readonly stem: string } | undefined;
     return new PollingMirror({
       ...options,
       poll: async (signal): Promise<Summary> => {
-        const rows = await this.#query("poll", (sql) => sql.poll(prefix, heartbeatKey), signal);
-        return { heartbeat: valueOf(rows?.[0]), sum: BigInt(rows?.[0]?.sum ?? 0) };
+        const build = (sql: Statements): readonly Statement[] =>
+          sql.poll(prefix, heartbeatKey, known?.hash ?? null);
+        const [row] = await this.#query("poll", build, signal) ?? [];
+        const sum = BigInt(row?.sum ?? 0);
+        if (!row?.heartbeat) return { heartbeat: undefined, sum };
+        const [hash, text] = row.heartbeat.split(" ") as [string, string];
+        const value = hash === known?.hash ? known.stem + text : text;
+        known = { hash, stem: value.slice(0, -HEARTBEAT_TAIL_LENGTH) };
+        return { heartbeat: valueOf({ value }), sum };
       },
-      load: async (known, signal): Promise<readonly Row[]> => {
-        const rows = await this.#query("load", (sql) => sql.load(prefix, known), signal) ?? [];
+      load: async (stamps, signal): Promise<readonly Row[]> => {
+        const rows = await this.#query("load", (sql) => sql.load(prefix, stamps), signal) ?? [];
         return rows.map((row) => ({
           key: row.key!,
           stamp: BigInt(row.stamp!),
@@ -236,7 +269,7 @@ export class PostgresKeyValue implements KeyValue {
     try {
       // The server gives up first, since its error names the cause.
       const results = await connection.query(
-        [...prelude(0.8 * timeoutMs, role), ...statements],
+        [...prelude(0.8 * timeoutMs, role, op === "get" || op === "poll"), ...statements],
         timeoutMs,
         signal,
       );

@@ -20,6 +20,7 @@ import {
   inspectDataTable,
   PAGE_BYTES,
   PAGE_ROWS,
+  parseFences,
   parsePage,
   partitionOf,
   PURGE_ROWS,
@@ -77,14 +78,17 @@ export class PostgresStorage implements PartitionStorage {
         `PostgreSQL has just lost rows of ${this.#database.dataTable}`,
       );
     }
-    return rows.map((row) => ({
-      ...fenceOf(row),
-      header: row.value ? fromAscii(row.value) : null,
+    return rows.map(({ id, epoch, revision, value }) => ({
+      partition: partitionOf(id!),
+      epoch: Number(epoch),
+      revision: Number(revision),
+      header: value ? fromAscii(value) : null,
     }));
   }
 
   async verify(lineage: string, partitions: readonly number[]): Promise<readonly Fence[]> {
-    return (await this.#query("data_verify", lineage, (sql) => sql.heads(partitions))).map(fenceOf);
+    const [found] = await this.#query("data_verify", lineage, (sql) => sql.fences(partitions));
+    return found?.fences ? parseFences(found.fences) : [];
   }
 
   async write(
@@ -121,8 +125,4 @@ export class PostgresStorage implements PartitionStorage {
       return build(this.#statements.sql);
     }) ?? [];
   }
-}
-
-function fenceOf({ id, epoch, revision }: Fields): Fence {
-  return { partition: partitionOf(id!), epoch: Number(epoch), revision: Number(revision) };
 }

@@ -10,6 +10,7 @@ import { backendOf } from "../coordination.ts";
 import { eventually, sideBySide } from "../etcd/client/_harness.ts";
 import { Members, settled } from "../external/_harness.ts";
 import { runFirstProgram } from "../external/_harness_manual.ts";
+import { Relay } from "../external/_harness_relay.ts";
 import { KeyValueError } from "../external/key_value.ts";
 import { needsPostgres, sharedPool, startPostgres, type TestPostgres } from "./_harness.ts";
 import { PostgresKeyValue } from "./mod.ts";
@@ -106,6 +107,86 @@ describe("on a real PostgreSQL", needsPostgres(), () => {
     }
     for (const one of clients) one.close();
     assertEquals([pool.totalCount, pool.listenerCount("error")], [0, 0]);
+  });
+
+  it("a write is durable even if the database's default is not", async (server) => {
+    using client = clientOf(await server.pool({ options: "-c synchronous_commit=off" }), "durable");
+    const show = () => [["SELECT current_setting('synchronous_commit') AS setting"]];
+    assertEquals(await client.queryData("data_write", show), [{ setting: "on" }]);
+  });
+
+  it("a short heartbeat has the outcome of a whole swap", async (server) => {
+    const pool = await server.pool();
+    using a = clientOf(pool, "beats");
+    using b = clientOf(pool, "beats");
+    const swap = (client, from, to) =>
+      client.swap(
+        { key: "/k", expected: from && bytes(from), value: bytes(to), changes: [] },
+        signal,
+      );
+    const read = async (client) => (await client.get("/k", signal))?.[0];
+    assertEquals([await swap(a, undefined, 1), await swap(a, 1, 2), await read(a)], [
+      true,
+      true,
+      2,
+    ]);
+    assertEquals([await swap(a, 1, 9), await swap(a, 1, 2), await read(a)], [false, true, 2]);
+    assertEquals([await swap(a, 2, 3), await swap(b, 3, 4)], [true, true]);
+    assertEquals([await read(a), await swap(a, 3, 5), await read(b)], [4, false, 4]);
+    await server.sql("UPDATE beats SET stamp = 0");
+    assertEquals([await swap(b, 4, 6), await read(a)], [true, 6]);
+    for (const statement of ["DELETE FROM beats", "DROP TABLE beats"]) {
+      await server.sql(statement);
+      assertEquals([await read(b), await swap(b, 6, 7)], [undefined, false]);
+    }
+  });
+
+  it("a mirror has each heartbeat whole, and idle calls transfer only what changed", async (server) => {
+    using relay = await Relay.to(server.url);
+    using writer = clientOf(await server.pool({ connectionString: relay.url }), "idle");
+    using reader = clientOf(await server.pool({ connectionString: relay.url }), "idle");
+    let update, expected;
+    const mirror = reader.mirror({
+      // Only reload() starts a poll.
+      clock: { now: () => 0, setTimer: () => () => {} },
+      prefix: "/",
+      heartbeatKey: "/k",
+      quietMs: 1,
+      onUpdate: () => update.resolve(),
+      failed: (error) => update.reject(error),
+    });
+    using _ = { [Symbol.dispose]: () => mirror.close() };
+    const bytesOf = async (act) => {
+      const before = relay.bytes.up + relay.bytes.down;
+      await act();
+      return relay.bytes.up + relay.bytes.down - before;
+    };
+    async function beat(text) {
+      const value = new TextEncoder().encode(text);
+      const swap = { key: "/k", expected, value, changes: [] };
+      const costs = [
+        await bytesOf(async () => assert(await writer.swap(swap, signal))),
+        await bytesOf(async () => assertEquals(await writer.get("/k", signal), value)),
+        await bytesOf(() => {
+          update = Promise.withResolvers();
+          if (expected === undefined) mirror.run();
+          else mirror.reload();
+          return update.promise;
+        }),
+      ];
+      assertEquals(new TextDecoder().decode(mirror.entries.get("/k")), text);
+      expected = value;
+      return costs;
+    }
+    const holder = (id, count) => `{"id":"${id}${"x".repeat(300)}","beat":${count}}`;
+    for (const text of ["a", "b", "", "x".repeat(12), "x".repeat(13), "x".repeat(57)]) {
+      await beat(text);
+    }
+    for (const [id, count] of [["a", 9], ["a", 10], ["b", 10], ["b", 999], ["b", 1_000]]) {
+      await beat(holder(id, count));
+    }
+    const [swap, get, poll] = await beat(holder("b", 1_001));
+    assert(swap < 800 && get < 350 && poll < 400, `${[swap, get, poll]} bytes`);
   });
 
   it("queries that wait for a lock time out on the server, and do not pile up", async (server) => {

@@ -6,6 +6,9 @@
  * needed, which a pooler would lose. Keys and values are parameters, since PostgreSQL logs the text
  * of a statement that fails.
  *
+ * An idle member runs some of them several times a second, and providers charge for traffic. Those
+ * transfer only what has changed, and have short texts, which a pooler needs each time.
+ *
  * @module
  */
 import { Buffer } from "node:buffer";
@@ -26,14 +29,26 @@ export const CHECKOUT: string = `ROLLBACK; SET LOCAL statement_timeout = 0;
  * time. The timeouts stop abandoned queries from piling up behind a lock, and commits are durable even
  * if the database's default is not. Its only row has `standby` and `read_only`. In a pipeline,
  * `SET LOCAL` and `SET TRANSACTION` would each log a warning.
+ *
+ * @param isRead Whether the transaction certainly writes nothing.
  */
-export function prelude(timeoutMs: number, role: string | undefined): readonly Statement[] {
-  return [["SET transaction_isolation = 'read committed'"], [
-    `SELECT set_config('statement_timeout', $1, true), set_config('lock_timeout', $1, true),
-      set_config('session_authorization', NULL, true), set_config('role', $2, true),
-      set_config('search_path', NULL, true),
-      set_config('synchronous_commit', replace(current_setting('synchronous_commit'), 'off', 'on'), true),
-      pg_is_in_recovery()::text AS standby, current_setting('transaction_read_only') AS read_only`,
+export function prelude(
+  timeoutMs: number,
+  role: string | undefined,
+  isRead: boolean = false,
+): readonly Statement[] {
+  const settings = [
+    "'statement_timeout',$1",
+    "'lock_timeout',$1",
+    "'session_authorization',NULL",
+    "'role',$2",
+    "'search_path',NULL",
+    ...isRead
+      ? []
+      : ["'synchronous_commit',replace(current_setting('synchronous_commit'),'off','on')"],
+  ].map((setting) => `set_config(${setting},true)`);
+  return [["SET transaction_isolation='read committed'"], [
+    `SELECT pg_is_in_recovery()::text standby,current_setting('transaction_read_only') read_only FROM concat(${settings})`,
     Math.ceil(timeoutMs),
     role ?? null,
   ]];
@@ -76,6 +91,9 @@ export const LOCK_CREATION: Statement = [
   "SELECT pg_advisory_xact_lock(hashtext('@ck/cluster'), hashtext('create table'))",
 ];
 
+/** Between two heartbeats only the count at the end changes, which is within so many characters of Base64. */
+export const HEARTBEAT_TAIL_LENGTH = 16;
+
 /**
  * Statements on one table. A row's `stamp` is a random number that changes with each write. Unlike
  * a counter, it does not recur after a restore.
@@ -92,9 +110,13 @@ export class Statements {
         (key text COLLATE "C" PRIMARY KEY, value bytea NOT NULL, stamp bigint NOT NULL)`]];
   }
 
-  /** Returns `value`, or no row. */
-  get(key: string): readonly Statement[] {
-    return [[`SELECT encode(value, 'base64') AS value FROM ${this.#table} WHERE key = $1`, key]];
+  /** Returns no row if the key is missing, and its `value` unless it has the stamp `known`. */
+  get(key: string, known: string = "-1"): readonly Statement[] {
+    return [[
+      `SELECT CASE WHEN stamp<>$2 THEN encode(value,'base64') END AS value FROM ${this.#table} WHERE key=$1`,
+      key,
+      known,
+    ]];
   }
 
   /** Returns a row if a key has the prefix. */
@@ -123,15 +145,20 @@ export class Statements {
     ]];
   }
 
-  /** Returns the heartbeat's `value`, and the `sum` of the other stamps. */
-  poll(prefix: string, heartbeatKey: string): readonly Statement[] {
+  /**
+   * Returns the `sum` of the stamps of all keys but the heartbeat. `heartbeat` has a hash of its Base64
+   * without the tail, a space, and that Base64, or only its tail if the hash is `known`.
+   */
+  poll(prefix: string, heartbeatKey: string, known: string | null): readonly Statement[] {
+    const tail = HEARTBEAT_TAIL_LENGTH;
     return [[
-      `SELECT (SELECT encode(value, 'base64') FROM ${this.#table} WHERE key = $3) AS value,
-        coalesce(sum(stamp), 0)::text AS sum
-      FROM ${this.#table} WHERE key >= $1 AND key < $2 AND key <> $3`,
+      `SELECT (SELECT h||' '||CASE h WHEN $4::int THEN right(v,${tail}) ELSE v END ` +
+      `FROM ${this.#table},encode(value,'base64') v,hashtext(left(v,-${tail})) h WHERE key=$3) heartbeat,` +
+      `sum(stamp)::text FROM ${this.#table} WHERE key>=$1 AND key<$2 AND key<>$3`,
       prefix,
       endOf(prefix),
       heartbeatKey,
+      known,
     ]];
   }
 
@@ -147,11 +174,22 @@ export class Statements {
     ]];
   }
 
+  /** A swap without changes, which compares the stamp in place of the value. Returns a row if it applied. */
+  replace({ key, value }: Swap, expected: string, stamp: string): readonly Statement[] {
+    return [[
+      `UPDATE ${this.#table} SET value=decode($2,'base64'),stamp=$3 WHERE key=$1 AND stamp=$4 RETURNING ''`,
+      key,
+      base64(value),
+      stamp,
+      expected,
+    ]];
+  }
+
   /**
    * Returns the key's `value` afterwards. Its row lock serializes swaps, and one that has waited for
    * the lock compares again.
    */
-  swap({ key, expected, value, changes }: Swap): readonly Statement[] {
+  swap({ key, expected, value, changes }: Swap, stamp: string): readonly Statement[] {
     const table = this.#table;
     const compare = expected === undefined
       ? `INSERT INTO ${table} VALUES ($1, decode($2, 'base64'), $3) ON CONFLICT (key) DO NOTHING`
@@ -168,7 +206,7 @@ export class Statements {
       TABLE won`,
       key,
       base64(value),
-      newStamp(),
+      stamp,
       textArray(puts.map(([key]) => key)),
       textArray(puts.map(([, value]) => base64(value!))),
       `{${puts.map(newStamp)}}`,
@@ -195,6 +233,7 @@ function textArray(items: readonly string[]): string {
   return `{${items.map((item) => `"${item.replace(/["\\]/g, "\\$&")}"`)}}`;
 }
 
-function newStamp(): string {
+/** Never negative. */
+export function newStamp(): string {
   return String(crypto.getRandomValues(new BigUint64Array(1))[0]! >> 1n);
 }
