@@ -11,7 +11,7 @@ import type { AdapterHost } from "./_host.ts";
 import { checkArguments } from "./_options.ts";
 import { StoreCalls } from "./_store_calls.ts";
 import { defaultName } from "./rate-limit/default_name.ts";
-import { LocalLimiter, type LocalLimiterOptions } from "./rate-limit/local_limiter.ts";
+import { limiterKey, LocalLimiter, type LocalLimiterOptions } from "./rate-limit/local_limiter.ts";
 import { assertRange } from "../kit/pure/arguments.ts";
 
 export type { AdapterHost, LimiterOptions };
@@ -112,7 +112,7 @@ export function rateLimitStore(
   let hitLimit: unknown;
   const hitOptions = (signal: AbortSignal) => callOptions.increment(ttlMs, hitLimit, signal);
   let localOptions: LocalLimiterOptions | undefined;
-  let limiter: LocalLimiter | undefined;
+  let localId: string | undefined;
   const open = () =>
     new StoreCalls<number>(cluster, action, defaultName(settings), {
       ...options,
@@ -126,9 +126,17 @@ export function rateLimitStore(
   }
 
   /** `undefined` without a tolerance, on a client, and until the member has started. */
+  function startLocal(): LocalLimiter | undefined {
+    const { engine, name } = counters();
+    if (localOptions === undefined || engine === undefined) return undefined;
+    localId ??= limiterKey(name, localOptions);
+    return LocalLimiter.of(engine, counters(), localOptions, localId);
+  }
+
+  /** Like `startLocal`, but `undefined` for an idle limiter, which has no counts. */
   function local(): LocalLimiter | undefined {
     const { engine } = counters();
-    return limiter ??= localOptions && engine && LocalLimiter.of(engine, counters(), localOptions);
+    return localId === undefined ? startLocal() : LocalLimiter.find(engine!, localId);
   }
 
   return Object.freeze<RateLimitStore>({
@@ -142,8 +150,8 @@ export function rateLimitStore(
       ttlMs = windowMs;
       hitLimit = tolerance === 0 ? limit : undefined;
       localOptions = localOptionsOf(limit, windowMs, tolerance, callOptions.confirm);
-      limiter = undefined;
-      local();
+      localId = undefined;
+      startLocal();
     },
     async get(key) {
       local()?.flush(keyOf(key));
@@ -155,7 +163,7 @@ export function rateLimitStore(
       return infoOf(counters(), { ...entry, value: entry.value + unsent }, 0);
     },
     async increment(key) {
-      const counted = local()?.hit(keyOf(key));
+      const counted = startLocal()?.hit(keyOf(key));
       const hit = counted instanceof Promise ? await counted : counted;
       if (hit !== undefined) {
         return infoOf(counters(), { value: hit.totalHits, expiresAt: new Date(hit.endMs) }, 1);

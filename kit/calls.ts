@@ -58,13 +58,19 @@ export class Calls {
     }
   }
 
-  /** Calls `listener`, perhaps twice, at {@link Calls.stop}, or soon if that was called already. */
-  onStop(listener: () => void): void {
+  /**
+   * Calls `listener`, perhaps twice, at {@link Calls.stop}, or soon if that was called already.
+   *
+   * @returns A function that removes the listener soon.
+   */
+  onStop(listener: () => void): () => void {
+    const removed = Promise.withResolvers<void>();
     const notify = () => this.#onError ? runStep(listener, this.#onError) : listener();
     this.run("work", {}, (scope) => {
       scope.addEventListener("abort", notify);
-      return new Promise(() => {});
+      return removed.promise;
     }).catch(notify);
+    return removed.resolve;
   }
 
   /** Rejects all current and future calls with {@link StoppedError}, or with an error from `failure`. */

@@ -18,6 +18,8 @@ import { GRANTS_STORE, ShareHolder } from "./share_holder.ts";
 const LOCAL_LIMITERS: ComponentKey<Map<string, LocalLimiter>> = { name: "local limiters" };
 
 const SWEEP_INTERVAL_MS = 1_000;
+/** A limiter retires at the first of these checks that finds no open window, and no use since the last. */
+const IDLE_CHECK_MS = 30_000;
 /** If another member opens the window while a first batch waits, its hit keeps using the share. */
 const MIN_SHARE_TO_WAIT = 8;
 /** An upper bound on a window, in windows of a member whose clock drifts. */
@@ -40,7 +42,10 @@ export function limiterKey(name: string, options: LocalLimiterOptions): string {
   return `${name}:${windowMs}:${limit}:${excess}:${confirm}`;
 }
 
-/** A limiter with a tolerance, which counts hits on this member where it may. */
+/**
+ * A limiter with a tolerance, which counts hits on this member where it may. An idle one retires: it
+ * returns its grant and leaves the member, so callers must not keep it.
+ */
 export class LocalLimiter {
   readonly #engine: Engine;
   readonly #calls: StoreCalls<number>;
@@ -59,14 +64,27 @@ export class LocalLimiter {
   #readsNewClients = false;
   #batchesInFlight = 0;
   #stopsByMs = Infinity;
+  #isUsed = true;
   #cancelSweep: (() => void) | undefined;
+  #cancelIdleCheck: () => void;
+  /** Each removes a reference from the member to this limiter. */
+  readonly #detachers: readonly (() => void)[];
+
+  /** The limiter that has this {@link limiterKey}, unless it has retired. */
+  static find(engine: Engine, id: string): LocalLimiter | undefined {
+    return engine.components.find(LOCAL_LIMITERS)?.get(id);
+  }
 
   /** Equal limiters of one member have one share. */
-  static of(engine: Engine, calls: StoreCalls<number>, options: LocalLimiterOptions): LocalLimiter {
-    const limiters = engine.components.get(LOCAL_LIMITERS, () => new Map<string, LocalLimiter>());
-    const id = limiterKey(calls.name, options);
-    if (!limiters.has(id)) limiters.set(id, new LocalLimiter(engine, calls, options, id));
-    return limiters.get(id)!;
+  static of(
+    engine: Engine,
+    calls: StoreCalls<number>,
+    options: LocalLimiterOptions,
+    id: string,
+  ): LocalLimiter {
+    const limiter = LocalLimiter.find(engine, id) ?? new LocalLimiter(engine, calls, options, id);
+    limiter.#isUsed = true;
+    return limiter;
   }
 
   private constructor(
@@ -95,22 +113,22 @@ export class LocalLimiter {
       used: () => this.#counts.used(this.#nowMs()),
       onShare: (share, session) => this.#setGranted(share, session),
     });
-    engine.watchers.subscribe(() => this.#update(), () => {});
-    engine.shutdown.add("handlers", {
-      stop: () => {
-        this.#stopsByMs = engine.clock.now() + STOP_TIMEOUT_MS;
-        holder.release();
-      },
-      isRunning: () =>
-        (this.#batchesInFlight > 0 || holder.isChecking) && engine.clock.now() < this.#stopsByMs,
-    });
-    engine.calls.onStop(() => {
-      holder.close();
-      this.#firstBatches.close();
-      this.#cancelSweep?.();
-      this.#counts.clear();
-      this.#share = 0;
-    });
+    const limiters = engine.components.get(LOCAL_LIMITERS, () => new Map<string, LocalLimiter>());
+    limiters.set(id, this);
+    this.#cancelIdleCheck = this.#scheduleIdleCheck();
+    this.#detachers = [
+      () => limiters.delete(id),
+      engine.watchers.subscribe(() => this.#update(), () => {}),
+      engine.shutdown.add("handlers", {
+        stop: () => {
+          this.#stopsByMs = engine.clock.now() + STOP_TIMEOUT_MS;
+          holder.release();
+        },
+        isRunning: () =>
+          (this.#batchesInFlight > 0 || holder.isChecking) && engine.clock.now() < this.#stopsByMs,
+      }),
+      engine.calls.onStop(() => this.#close()),
+    ];
     this.#update();
   }
 
@@ -209,6 +227,32 @@ export class LocalLimiter {
     this.#readsNewClients &&= isInheriting;
     this.#share = isInheriting ? Math.min(this.#share, this.#granted) : this.#granted;
     this.#counts.setShare(this.#share, nowMs);
+  }
+
+  /** The table keeps each client while its window may be open, so an empty one needs no grant. */
+  #scheduleIdleCheck(): () => void {
+    return detached(() =>
+      this.#engine.clock.setTimer(IDLE_CHECK_MS, () => {
+        if (this.#isUsed || this.#counts.size > 0 || this.#batchesInFlight > 0) {
+          this.#isUsed = false;
+          this.#cancelIdleCheck = this.#scheduleIdleCheck();
+          return;
+        }
+        this.#holder.retire(() => {
+          this.#close();
+          for (const detach of this.#detachers) detach();
+        });
+      })
+    );
+  }
+
+  #close(): void {
+    this.#holder.close();
+    this.#firstBatches.close();
+    this.#cancelSweep?.();
+    this.#cancelIdleCheck();
+    this.#counts.clear();
+    this.#share = 0;
   }
 
   #scheduleSweep(): () => void {

@@ -49,6 +49,7 @@ export class ShareHolder {
   #isReleasing = false;
   #isClosed = false;
   #cancelRetry: (() => void) | undefined;
+  #onRetired: (() => void) | undefined;
 
   constructor(options: ShareHolderOptions) {
     this.#options = options;
@@ -79,6 +80,16 @@ export class ShareHolder {
     this.check();
   }
 
+  /**
+   * Releases the grant, and calls `onRetired` once that is stored. Another holder of this session must
+   * not start earlier, or this one could remove its grant.
+   */
+  retire(onRetired: () => void): void {
+    if (!hasFeature(this.#options.engine.data, "windowCounts")) return onRetired();
+    this.#onRetired = onRetired;
+    this.release();
+  }
+
   close(): void {
     this.#isClosed = true;
     this.#cancelRetry?.();
@@ -97,7 +108,8 @@ export class ShareHolder {
       void this.#revise().catch(() => false).then((isSettled) => {
         this.#isChecking = false;
         if (this.#isOutdated) this.check();
-        else if (!isSettled && !this.#isClosed) {
+        else if (isSettled) this.#onRetired?.();
+        else if (!this.#isClosed) {
           this.#cancelRetry = engine.clock.setTimer(RETRY_MS, () => this.check());
         }
       })

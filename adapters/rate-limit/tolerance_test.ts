@@ -10,6 +10,7 @@ import { clusterOf, range } from "../../cluster/store/_harness.ts";
 import { runtimeOf } from "../../cluster/store/wal/_harness.ts";
 import { needs } from "../../tests/_needs.ts";
 import { ODD_KEYS, serve } from "../_harness.ts";
+import { StoreCalls } from "../_store_calls.ts";
 import { rateLimitStore } from "../rate-limit.ts";
 import { GRANTS_STORE } from "./share_holder.ts";
 
@@ -258,6 +259,80 @@ describe("rateLimitStore with a tolerance", () => {
     await world.advance(1_000);
     assertEquals(await sharesOf(a), [SHARE, SHARE, SHARE]);
   });
+
+  it("returns the share of an idle limiter, and takes it again at the next request", async () => {
+    const { world, members: [a], stores, warnings } = await limiters();
+    const grants = () => Array.fromAsync(a.store(GRANTS_STORE).list());
+    for (const _ of range(2)) {
+      assertWithinBounds(await burst(1_000, stores));
+      await world.advance(1_000);
+      assertEquals(await sharesOf(a), [SHARE, SHARE, SHARE]);
+      await world.advance(61_000);
+      await Promise.all([stores[0].get("ada"), stores[1].resetKey("ada")]);
+      await world.advance(1_000);
+      assertEquals(await grants(), []);
+    }
+    assertEquals(warnings, []);
+  });
+
+  it("keeps the share of an idle limiter while a window is open, and of one that is used", async () => {
+    const { world, members: [a], stores } = await limiters({}, LIMIT, 20 * windowMs);
+    await passed(3, () => stores[0]);
+    for (const _ of range(6)) {
+      await stores[1].increment("bob");
+      await stores[1].resetKey("bob");
+      await world.advance(20_000);
+    }
+    assertEquals(await sharesOf(a), [SHARE, SHARE]);
+    assertEquals((await stores[0].increment("ada")).totalHits, 4);
+  });
+
+  it("counts exactly while it cannot return its share, and takes one only afterwards", async () => {
+    const { world, members: [a], stores: [store] } = await limiters();
+    const { run } = StoreCalls.prototype;
+    const stalled = Promise.withResolvers();
+    StoreCalls.prototype.run = function (work) {
+      const isStalled = this.name === GRANTS_STORE && this.member === a;
+      return isStalled ? stalled.promise.then(() => run.call(this, work)) : run.call(this, work);
+    };
+    try {
+      await world.advance(61_000);
+      await passed(3, () => store);
+      assertEquals([await stored(a), await sharesOf(a)], [3, [SHARE]]);
+    } finally {
+      StoreCalls.prototype.run = run;
+      stalled.resolve();
+    }
+    await world.advance(1_000);
+    await store.increment("ada");
+    await world.advance(1_000);
+    assertEquals(await sharesOf(a), [SHARE]);
+  });
+
+  for (const options of [{}, { maxProtocol: 4 }]) {
+    it(`leaves nothing of an idle limiter on its member (${JSON.stringify(options)})`, async () => {
+      const { world, members: [a] } = await clusterOf("a", options);
+      const { components, watchers, shutdown, calls } = runtimeOf(a);
+      await limiterOn(a).increment("ada"); // starts what all adapters share
+      await world.advance(61_000);
+      let held = 0;
+      for (const [owner, name] of [[watchers, "subscribe"], [shutdown, "add"], [calls, "onStop"]]) {
+        const add = owner[name].bind(owner);
+        owner[name] = (...args) => {
+          const remove = add(...args);
+          held++;
+          return () => (held--, remove());
+        };
+      }
+      const counts = () => [components.find({ name: "local limiters" }).size, held];
+      const stores = range(5).map((i) => limiterOn(a, LIMIT + i));
+      await world.advance(1_000);
+      await burst(20, stores);
+      assertEquals(counts(), [5, 15]);
+      await world.advance(61_000);
+      assertEquals(counts(), [0, 0]);
+    });
+  }
 
   it("has one share for equal limiters of a member", async () => {
     const { members, stores } = await limiters();
