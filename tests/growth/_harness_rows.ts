@@ -155,8 +155,6 @@ export const ROWS = {
     },
   },
   "limiters with a tolerance": {
-    // Such a limiter is not freed yet.
-    isPending: true,
     keptObjects: 10,
     use: ({ a }, name) => useLimiter(a, name, { tolerance: 0.5 }),
   },

@@ -18,9 +18,7 @@ const SETTLE_MS = 2 * EXPIRY_INTERVAL_MS + 30_000;
 /** Policies, their declarations, their entries in Raft's log and the records of jobs are made of these. */
 const RECORD_KINDS = /^object (Object|Array|Uint8Array|Map|Declaration|WeakRef)$/;
 
-const rows = Object.entries(ROWS).map(([title, row]) => ({ title, ...row })).filter((
-  { isPending },
-) => !isPending);
+const rows = Object.entries(ROWS).map(([title, row]) => ({ title, ...row }));
 const titlesIn = (text) => [...new Set(text.matchAll(RegExp(NAME, "g")).map(([, title]) => title))];
 /** A leak keeps something of every name. The test runner and the latest calls keep a little too. */
 const isLeak = ([, count]) => count >= 0.8 * NAMES;
