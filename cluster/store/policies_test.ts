@@ -188,6 +188,16 @@ describe("a policy", () => {
     }
   });
 
+  it("is restored although the process has since named only persist", async () => {
+    const { members: [a] } = await clusterOf("a");
+    const cache = a.store("x", { evict: "lru" });
+    await a.store("x", { persist: false }).set("k", 1);
+    await cache.clear();
+    await reclaim(a, "stores", "x");
+    await cache.set("k", 1);
+    assertEquals(recordOf(a, "stores", "x")?.evict, true);
+  });
+
   it("keeps the order of the writes that restore it", async () => {
     const { members: [a] } = await clusterOf("ab");
     const cache = a.store("x", { evict: "lru" });

@@ -8,6 +8,7 @@ import {
   type Declaration,
   Declarations,
   type DeclaredPolicy,
+  withEarlierLimits,
 } from "../../store/caller/declarations.ts";
 import type { Operation } from "../../store/core/operation.ts";
 import type { Link } from "./link.ts";
@@ -19,14 +20,8 @@ type RequestOf = (declaration: Declaration<never>, ifAbsent: boolean) => Request
 /** Commits a client's policies through a member, and declares them again in a new cluster. */
 export class ClientPolicies {
   readonly stores: Declarations<DeclaredPolicy> = new Declarations({
-    commit: async (declaration) => {
-      const request = this.#storeRequest(declaration, declaration.version > 0);
-      const clusterId = this.#session.link?.clusterId ??
-        (await this.#session.request({ type: "ready" })).value;
-      // Such a member gets the policy with each call instead.
-      if (clusterId === "") throw new TypeError("Cannot declare a policy at release 0.6.0");
-      return await this.#commit(declaration, request);
-    },
+    commit: (declaration, previous) => this.#commitStore(declaration, previous),
+    merge: withEarlierLimits,
     holdsCalls: () => hasFeature(this.#session.link?.routing ?? {}, "clientOperations"),
   });
   readonly #session: Pick<Session, "request" | "link">;
@@ -34,6 +29,8 @@ export class ClientPolicies {
   readonly #kinds = new Map<{ readonly all: ReadonlyMap<string, Declaration> }, RequestOf>();
   /** The cluster that has committed each declaration. It is empty until one has. */
   readonly #clusterIds = new WeakMap<object, string>();
+  /** The last commit of each store's policy. */
+  readonly #storeCommits = new WeakMap<object, { setsPersist: boolean; ended: AbortController }>();
   readonly #restored = new WeakMap<Link, Promise<unknown>>();
   readonly #complete = new WeakSet<Link>();
 
@@ -106,12 +103,32 @@ export class ClientPolicies {
   }
 
   /** Members of release 0.7.0 and earlier respond with an empty string, and so with version 0. */
-  async #commit(declaration: object, request: Request): Promise<number> {
+  async #commit(declaration: object, request: Request, signal?: AbortSignal): Promise<number> {
     const { value } = await this.#session.request(request, {
+      signal,
       // Release 0.6.0 names no cluster, so any later one may be new.
       served: ({ clusterId }) => this.#clusterIds.set(declaration, clusterId || "unknown"),
     });
     return Number(value);
+  }
+
+  async #commitStore(
+    declaration: Declaration<DeclaredPolicy>,
+    previous: Promise<void> | undefined,
+  ): Promise<number> {
+    const request = this.#storeRequest(declaration, declaration.version > 0);
+    const last = this.#storeCommits.get(declaration), ended = new AbortController();
+    const setsPersist = declaration.policy.persist !== undefined;
+    const followsLast = previous !== undefined && last!.setsPersist && !setsPersist;
+    this.#storeCommits.set(declaration, { setsPersist: setsPersist || followsLast, ended });
+    // A policy that this one replaces as a whole must not be sent again after it.
+    if (followsLast) await previous;
+    else last?.ended.abort();
+    const clusterId = this.#session.link?.clusterId ??
+      (await this.#session.request({ type: "ready" })).value;
+    // Such a member gets the policy with each call instead.
+    if (clusterId === "") throw new TypeError("Cannot declare a policy at release 0.6.0");
+    return await this.#commit(declaration, request, ended.signal);
   }
 
   #storeRequest(declaration: Declaration<DeclaredPolicy>, ifAbsent: boolean): Request {

@@ -19,6 +19,12 @@ export const STORE_POLICIES: ComponentKey<Declarations<DeclaredPolicy>> = {
   name: "store policies",
 };
 
+/** `persist` alone leaves a store's limits as they are, so the process must still be able to restore them. */
+export function withEarlierLimits(policy: DeclaredPolicy, earlier: DeclaredPolicy): DeclaredPolicy {
+  const { evict, maxBytes, persist } = policy;
+  return (evict ?? maxBytes) === undefined ? { ...earlier, persist } : policy;
+}
+
 /** What differs between members and clients, and between stores and queues. */
 export interface PolicyHost<Policy> {
   /**
@@ -30,6 +36,8 @@ export interface PolicyHost<Policy> {
   commit(declaration: Declaration<Policy>, previous: Promise<void> | undefined): Promise<number>;
   /** Whether calls wait for a commit. They do not while the protocol level may delay it without end. */
   holdsCalls(): boolean;
+  /** Completes a policy that replaces only a part of the earlier one. */
+  merge?(policy: Policy, earlier: Policy): Policy;
 }
 
 /** Sends a call that has waited, or rejects it with the error. */
@@ -107,6 +115,7 @@ export class Declarations<Policy> {
   /** A process commits each policy once, so that processes with different code do not overwrite each other with every request. */
   declare(name: string, policy: Policy): void {
     const known = this.all.get(name);
+    if (known !== undefined) policy = this.#host.merge?.(policy, known.policy) ?? policy;
     if (JSON.stringify(known?.policy) === JSON.stringify(policy)) return known!.retry();
     const declaration = known ?? new Declaration(this.#host, name, policy);
     this.all.set(name, declaration);

@@ -14,7 +14,12 @@ import { storeNamespace } from "../core/keys.ts";
 import { operation, type Page } from "../core/operation.ts";
 import { reclaimerOf, tooManyPolicies } from "../policies/reclaimer.ts";
 import { warnOnce } from "./arguments.ts";
-import { Declarations, type DeclaredPolicy, STORE_POLICIES } from "./declarations.ts";
+import {
+  Declarations,
+  type DeclaredPolicy,
+  STORE_POLICIES,
+  withEarlierLimits,
+} from "./declarations.ts";
 import type { StoreContext } from "./member.ts";
 import { pages } from "./scans.ts";
 import type { ComponentKey } from "../../coordination/components.ts";
@@ -39,6 +44,7 @@ export function storePoliciesOf(context: StoreContext): Declarations<DeclaredPol
         detached(() => commitPolicy(context, name, policy, { declaredVersion: version })),
       // Below that level, the data plane holds the writes that a database would store under the wrong policy.
       holdsCalls: () => hasFeature(context.state, "reclaimedPolicies"),
+      merge: withEarlierLimits,
     }));
 }
 
