@@ -16,6 +16,7 @@ import { assertControls, useControls } from "../../services/queues/api/_harness_
 import { Cluster, ClusterError, postgres, raft } from "../../../mod.ts";
 import { Tables } from "../../../sim/cluster/database/tables.ts";
 import { usageOf } from "../_harness.ts";
+import { reclaimerOf } from "../policies/reclaimer.ts";
 import { HIT_LIMIT } from "../caller/arguments.ts";
 
 const ODD = [
@@ -238,6 +239,22 @@ describe("persistence in a real PostgreSQL", needsPostgres(), () => {
         .text(),
       /Commit latency/,
     );
+  });
+
+  it("a cache whose policy was reclaimed still costs no rows", async ({ join, rows }) => {
+    const [a, b] = [await join("a"), await join("b")];
+    const cache = b.store("cache", { evict: "lru" });
+    await fill(cache, 20);
+    await cache.clear();
+    const runtime = internalsOf(a, "test").running("test");
+    await reclaimerOf(runtime, "stores").reclaim(["cache"], "mark");
+    assertEquals(runtime.state.stores, []);
+    await fill(cache, 20);
+    assertEquals([
+      await rows(),
+      await metric(a, "written_rows_total"),
+      await metric(b, "written_rows_total"),
+    ], [0, 0, 0]);
   });
 
   it("heads move once no member is of an earlier release, also those of running leaders", async ({ join, sql }) => {
