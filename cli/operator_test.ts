@@ -85,6 +85,10 @@ describe("the operator's commands", needs("net", "read", "write", "run", "env", 
     await run(0, cluster, ["policies", "drop", "queue", "mail"]);
     const { inventory } = await (await fetch(`http://${cluster.self.addr}/cluster/status`)).json();
     assertEquals(inventory.policies, { stores: 1, queues: 0, limit: 1_024 });
+    assertStringIncludes(
+      (await run(0, cluster, ["status", "--wait"])).out,
+      "1 store and 0 queues have a policy",
+    );
   });
 
   it("list and pause queues, and show, retry and remove failed tasks", SLOW, async () => {

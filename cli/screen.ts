@@ -23,7 +23,7 @@ const MAX_MOVES = 10;
 
 /** All but the events. */
 export function screenOf(status: Status): readonly string[] {
-  return [summary(status), findings(status), members(status), moves(status)]
+  return [summary(status), findings(status), members(status), moves(status), policies(status)]
     .flatMap((lines) => lines.length === 0 ? [] : ["", ...lines]).slice(1);
 }
 
@@ -49,6 +49,13 @@ function summary(
     `${printable(clusterName)} is ${verdict}: ${printable(facts.join(", "))}`,
     ...[...health.reasons, ...kindNoticesOf(inventory)].map((line) => printable(`  ${line}`)),
   ];
+}
+
+function policies({ inventory }: Status): readonly string[] {
+  const { stores = 0, queues = 0, limit } = inventory?.policies ?? {};
+  if (stores + queues === 0) return [];
+  const owners = `${counted(stores, "store")} and ${counted(queues, "queue")}`;
+  return [printable(`${owners} have a policy, of at most ${limit} each: see the command policies`)];
 }
 
 function findings(status: Status): readonly string[] {

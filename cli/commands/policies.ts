@@ -49,10 +49,7 @@ async function list(invocation: Invocation): Promise<Outcome> {
     JSON.stringify(policy),
   ]);
   if (invocation.has("json")) printJson({ policies: rows });
-  else {print(
-      rows.length > 0
-        ? table(["TYPE", "NAME", "STATE", "POLICY"], cells)
-        : ["There are no policies."],
-    );}
+  else if (rows.length === 0) print(["There are no policies."]);
+  else print(table(["TYPE", "NAME", "STATE", "POLICY"], cells));
   return "done";
 }

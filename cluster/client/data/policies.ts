@@ -93,7 +93,7 @@ export class ClientPolicies {
     const { policy } = declaration;
     try {
       const version = Number(valueOf(await link.request(request, true)));
-      if (declaration.policy === policy && declaration.isInForce) declaration.version = version;
+      if (declaration.policy === policy && declaration.isInForce) declaration.setVersion(version);
     } catch (error) {
       if ((error as ClusterError).reason !== "tooLarge") throw error;
       // The next call with this policy reports it, and the others are not held up.

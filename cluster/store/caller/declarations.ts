@@ -9,6 +9,11 @@ import { ClusterError } from "../../coordination/errors.ts";
 import type { ComponentKey } from "../../coordination/components.ts";
 import type { StorePolicyOptions } from "./arguments.ts";
 
+/** In place of a version: all policies of stores are in use, so calls go on without this one. */
+export const NO_ROOM = -1;
+/** A policy that has found no room is tried again after this many calls. */
+export const RETRY_AFTER_CALLS = 100;
+
 /** A store's policy as the user has given it. */
 export type DeclaredPolicy = {
   readonly [Name in keyof StorePolicyOptions]?: StorePolicyOptions[Name] | undefined;
@@ -30,7 +35,7 @@ export interface PolicyHost<Policy> {
   /**
    * Commits a declaration's current policy, or restores it if it has a version.
    *
-   * @returns Its version.
+   * @returns Its version, or {@link NO_ROOM}.
    * @param previous The unfinished commit of the policy that this one replaces. It never rejects.
    */
   commit(declaration: Declaration<Policy>, previous: Promise<void> | undefined): Promise<number>;
@@ -54,6 +59,7 @@ export class Declaration<Policy = unknown> {
   isInForce: boolean = false;
   readonly #host: PolicyHost<Policy>;
   #commit: Promise<void> | undefined;
+  #callsUntilRetry = Infinity;
 
   constructor(host: PolicyHost<Policy>, name: string, policy: Policy) {
     this.#host = host;
@@ -86,19 +92,32 @@ export class Declaration<Policy = unknown> {
     return true;
   }
 
-  #start(): void {
+  /** Counts a call that is sent, by which a policy that has found no room is tried again. */
+  countCall(): void {
+    if (--this.#callsUntilRetry === 0) this.#start(true);
+  }
+
+  /** Records the result of a commit. */
+  setVersion(version: number): void {
+    this.version = version === NO_ROOM ? 0 : version;
+    this.#callsUntilRetry = version === NO_ROOM ? RETRY_AFTER_CALLS : Infinity;
+  }
+
+  /** @param isRetry Whether calls have gone on without the policy, and so need not wait now. */
+  #start(isRetry: boolean = false): void {
     const settle = (version: number, error?: unknown): void => {
       if (this.#commit !== commit) return;
       this.#commit = undefined;
-      this.version = version;
+      this.setVersion(version);
       this.isInForce = error === undefined;
       const waiting = [...this.waiting.values()];
       this.waiting.clear();
       for (const resume of waiting) resume(error);
     };
-    this.isInForce = false;
+    this.isInForce = isRetry;
+    this.#callsUntilRetry = Infinity;
     const commit: Promise<void> = this.#host.commit(this, this.#commit)
-      .then(settle, (error) => settle(this.version, error));
+      .then(settle, (error) => isRetry ? settle(NO_ROOM) : settle(this.version, error));
     this.#commit = commit;
   }
 }

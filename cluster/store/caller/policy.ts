@@ -12,11 +12,12 @@ import { detached } from "../../../kit/context.ts";
 import { pause } from "../../../kit/scheduling/clock_waits.ts";
 import { storeNamespace } from "../core/keys.ts";
 import { operation, type Page } from "../core/operation.ts";
-import { reclaimerOf, tooManyPolicies } from "../policies/reclaimer.ts";
+import { reclaimerOf } from "../policies/reclaimer.ts";
 import { warnOnce } from "./arguments.ts";
 import {
   Declarations,
   type DeclaredPolicy,
+  NO_ROOM,
   STORE_POLICIES,
   withEarlierLimits,
 } from "./declarations.ts";
@@ -51,8 +52,8 @@ export function storePoliciesOf(context: StoreContext): Declarations<DeclaredPol
 /**
  * Commits a policy after the store's earlier ones, as soon as the protocol level allows.
  *
- * @returns The version of the declaration.
- * @throws {ClusterError} `tooLarge`, `noLeader`, `restoring`
+ * @returns The version of the declaration, or {@link NO_ROOM}.
+ * @throws {ClusterError} `noLeader`, `restoring`
  */
 export async function commitPolicy(
   context: StoreContext,
@@ -86,7 +87,7 @@ export async function commitPolicy(
     for (const feature of features) {
       await context.until((state) => hasFeature(state, feature), CONFIGURE);
       version = await propose(context, command, order === undefined || isFirst === true);
-      if (version === undefined) return refuse(context, command);
+      if (version === undefined) return ignore(context);
     }
     return committedVersion(context.state, policyNamed(context.state, "stores", name), {
       declaredVersion,
@@ -125,20 +126,13 @@ async function propose(
   return await reclaimerOf(context, "stores").propose(command);
 }
 
-/** Earlier releases and levels expect the writes of such a store to succeed. */
-function refuse(context: StoreContext, { declaredVersion, order }: ConfigureStore): number {
-  if (declaredVersion !== undefined && hasFeature(context.state, "reclaimedPolicies")) {
-    throw tooManyPolicies(CONFIGURE, "stores");
-  }
+/** A store works without its policy, unlike a queue, and programs of earlier releases rely on that. */
+function ignore(context: StoreContext): number {
   warnOnce(
     context,
-    "a store's evict and maxBytes are ignored, as 1,024 stores have a policy: use key prefixes in fewer stores",
+    "a store's evict, maxBytes and persist are ignored for now, as 1,024 stores have a policy that cannot be reclaimed: see the command policies, or use key prefixes in fewer stores",
   );
-  // No call waits for the member's own declaration at this level, and its next handle tries again.
-  if (order === undefined && declaredVersion !== undefined) {
-    throw tooManyPolicies(CONFIGURE, "stores");
-  }
-  return 0;
+  return NO_ROOM;
 }
 
 /** A store with the default policy has no record, so only its entries show that it exists. */

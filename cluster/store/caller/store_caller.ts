@@ -290,6 +290,7 @@ export class StoreCaller {
     if (call.isFinished || call.isHeld || this.#isClosed || call.signal?.aborted) return;
     const { operation, policy } = call;
     if (policy?.isInForce === false && this.#awaitsPolicy(call)) return;
+    policy?.countCall();
     if (call.attempts > 0) {
       const { clock, wallMs } = this.#context;
       const wasRefused = this.#retries.delete(call) && call.refusal !== "interrupted";

@@ -78,7 +78,7 @@ export class Reclaimer {
     }
   }
 
-  /** Drops those of the policies that are not in use. With `force`, only a pause keeps one for good. */
+  /** Drops those of the policies that are not in use. With `force`, only a pause keeps one permanently. */
   async reclaim(names: readonly string[], step: "mark" | "force"): Promise<void> {
     const context = this.#context, kind = this.#kind;
     await context.propose({ type: "reclaimPolicies", kind, step, names });
@@ -136,15 +136,4 @@ export class Reclaimer {
     }
     await calls.run(RECLAIM, {}, (signal) => pause(clock, RETRY_MS, signal));
   }
-}
-
-/** The error of a declaration or pause for which there is no room. */
-export function tooManyPolicies(action: string, kind: PolicyKind): ClusterError {
-  const remedy = kind === "stores"
-    ? "key prefixes in fewer stores"
-    : "fewer queues, with a 'key' for each tenant";
-  return new ClusterError(
-    "tooLarge",
-    `Cannot ${action} as ${MAX_POLICIES} ${kind} have a policy that cannot be reclaimed: see the command policies, or use ${remedy}`,
-  );
 }

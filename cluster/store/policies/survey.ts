@@ -89,9 +89,9 @@ async function report(context: StoreContext, { kind, purpose, version }: Request
     const { tables, queueBytes } = leader.replica.entries;
     if (kind === "queues") {
       for (const { queue, bytes } of queueBytes.all) if (bytes !== 0) names.add(queue);
-    } else {for (const prefix of tables.keys()) {
-        if (!isGrouped(prefix)) names.add(prefix.slice(0, -1));
-      }}
+    } else {
+      for (const prefix of tables.keys()) if (!isGrouped(prefix)) names.add(prefix.slice(0, -1));
+    }
   }));
   const slots = data.policies.slots[kind];
   return {

@@ -8,6 +8,7 @@ import { type MarkPersisted, type Outcome, outdated } from "../commands.ts";
 import { VERSIONS_PER_SECOND } from "../versions.ts";
 import type { StateDraft } from "./draft.ts";
 import { isPersistenceDue } from "../persistence/loads.ts";
+import { changePersistencePolicy } from "./policies.ts";
 import type { MemberId } from "../state.ts";
 
 /** Switches persistence on, permanently. */
@@ -15,12 +16,6 @@ export function beginPersistence(draft: StateDraft): Outcome | undefined {
   if (!isPersistenceDue(draft.before)) return outdated;
   changePersistencePolicy(draft);
   return undefined;
-}
-
-/** Requests name their partition's version, so a new one makes each leader learn of the policy first. */
-export function changePersistencePolicy(draft: StateDraft): void {
-  draft.set({ persistence: draft.version });
-  for (const partition of draft.partitions.keys()) draft.setPartition(partition, {});
 }
 
 /** Skips stale epochs, since a later leader may have committed without the database. */

@@ -12,7 +12,6 @@ import { type Declared, type Outcome, outdated, type ReclaimPolicies } from "../
 import { hasFeature } from "../features.ts";
 import { isPersistedStore, type PolicyRecord, type PolicyVersions, type State } from "../state.ts";
 import type { StateDraft } from "./draft.ts";
-import { changePersistencePolicy } from "./persistence.ts";
 
 /** The number of records of each kind. */
 export const MAX_POLICIES = 1_024;
@@ -114,6 +113,12 @@ export function committedVersion(
   if (isRestoration(change)) return Math.min(declaredVersion, version);
   // The record may have been reclaimed already.
   return Math.min(policyVersionOf(record) || (isDefault ? 0 : version), version);
+}
+
+/** Requests name their partition's version, so a new one makes each leader learn of the policy first. */
+export function changePersistencePolicy(draft: StateDraft): void {
+  draft.set({ persistence: draft.version });
+  for (const partition of draft.partitions.keys()) draft.setPartition(partition, {});
 }
 
 /** Marks records, removes their marks, or drops them. */

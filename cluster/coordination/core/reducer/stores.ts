@@ -12,8 +12,8 @@ import {
 } from "../commands.ts";
 import { hasFeature } from "../features.ts";
 import type { StateDraft } from "./draft.ts";
-import { changePersistencePolicy } from "./persistence.ts";
 import {
+  changePersistencePolicy,
   hasVersions,
   isSuperseded,
   MAX_POLICIES,

@@ -22,8 +22,8 @@ import { pause, within } from "../../../../kit/scheduling/clock_waits.ts";
 import { warnOnce } from "../../../store/caller/arguments.ts";
 import { Declaration, Declarations, type PolicyHost } from "../../../store/caller/declarations.ts";
 import type { StoreContext } from "../../../store/caller/member.ts";
-import { reclaimerOf, tooManyPolicies } from "../../../store/policies/reclaimer.ts";
-import { committedVersion } from "../../../coordination/core/reducer/policies.ts";
+import { reclaimerOf } from "../../../store/policies/reclaimer.ts";
+import { committedVersion, MAX_POLICIES } from "../../../coordination/core/reducer/policies.ts";
 import type { ComponentKey } from "../../../coordination/components.ts";
 import { QUEUE_POLICIES } from "./send.ts";
 
@@ -169,8 +169,11 @@ export class Policies {
     });
     this.#lastProposal = proposal.catch(() => {});
     const version = await proposal;
-    if (version === undefined) throw tooManyPolicies(action, "queues");
-    return this.#versionOf(change, version);
+    if (version !== undefined) return this.#versionOf(change, version);
+    throw new ClusterError(
+      "tooLarge",
+      `Cannot ${action} as ${MAX_POLICIES} queues have a policy that cannot be reclaimed: see the command policies, or use fewer queues, with a 'key' for each tenant`,
+    );
   }
 
   #versionOf({ name, policy = {}, declaredVersion }: Change, version: number): number {
