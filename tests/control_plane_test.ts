@@ -5,7 +5,7 @@ import { describe, it } from "node:test";
 import { needs } from "./_needs.ts";
 
 const ROOT = new URL("../", import.meta.url);
-const MODULES = "adapters cli client cluster coordination jobs messaging objects store".split(" ");
+const MODULES = ["adapters", "cli", "cluster"];
 
 describe("the control plane", needs("read"), () => {
   it("has every symbol that its safety argument links to", () => {

@@ -17,6 +17,7 @@ function update(...results) {
     local: { leaseMs: 1_000 },
     clock: { now: () => 0 },
     requests: { run },
+    components: { find() {} },
   }).update("s", 0, "k", () => results.shift(), 7);
   const respond = (result) => {
     call.handle(result, call);

@@ -5,6 +5,7 @@ import { VirtualTime } from "../../../coordination/memory/virtual_time.ts";
 import { NotServedError } from "../../../../transport/protocols/negotiation.ts";
 import { NoResponseError } from "../../../../transport/rpc/method.ts";
 import { UnreachableError } from "../../../../transport/transport.ts";
+import { ObjectQueries } from "../engine/queries.ts";
 import { SocketQuery } from "./socket_query.ts";
 
 const BROKEN = new NoResponseError("the stream broke");
@@ -22,7 +23,7 @@ async function isAwaited(results, level = 2) {
     view: { members: [{ name: "b", addr: "b:1", live: true }] },
 
     defer: (run) => time.defer(run),
-    connect: ({ create }) => create({ state: { level }, rpc: { request } }),
+    connect: () => new ObjectQueries({ state: { level }, rpc: { request } }),
   }).start(3, () => {});
   await time.advance(1);
   return awaited.has("b");
