@@ -9,7 +9,7 @@ import { connectRetryOf } from "../cluster/member/handles/connect_retry.ts";
 import { createClient, StoppedError } from "../cluster/client/mod.ts";
 import { Cluster, ClusterError } from "../cluster/mod.ts";
 import { nextTurn } from "../kit/scheduling/next_turn.ts";
-import { StoreEndpoint } from "../cluster/store/caller/endpoint.ts";
+import { StoreEndpoint } from "../cluster/store/caller/local_endpoint.ts";
 import { runtimeOf } from "../cluster/store/wal/_harness.ts";
 import { freePorts } from "../tests/_free_ports.ts";
 import { needs } from "../tests/_needs.ts";

@@ -205,12 +205,12 @@ describe("imports", () => {
       const sources = readSources();
       const loaded = (entry, pattern) =>
         loadedBy(sources, entry).filter((file) => pattern.test(file));
-      assertEquals(loaded("mod.ts", /\/services\//), []);
+      assertEquals(loaded("mod.ts", /\/services\/|\/store\/policies\//), []);
       assertEquals(loaded("cluster/create_runtime.ts", /\/objects\/(service|owner|gateway)/), [
         "cluster/services/objects/service.ts",
       ]);
       assertEquals(
-        loaded("cluster/client/data/open.ts", /\/engine\/|\/store\/server\/|_runtime/),
+        loaded("cluster/client/data/open.ts", /\/engine\/|\/store\/(server|policies)\/|_runtime/),
         [],
       );
     },

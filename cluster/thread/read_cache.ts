@@ -7,7 +7,8 @@
  * @module
  */
 import type { Endpoint, Engine, Returned } from "../coordination/engine.ts";
-import { StoreEndpoint, type Stores } from "../store/caller/endpoint.ts";
+import type { Stores } from "../store/caller/endpoint.ts";
+import { StoreEndpoint } from "../store/caller/local_endpoint.ts";
 import type { ReadResult, ReadSettings } from "../store/caller/operations.ts";
 import type { StoreContext } from "../store/caller/member.ts";
 import { ReadPacer } from "../store/caller/read_pacer.ts";

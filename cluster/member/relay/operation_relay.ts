@@ -8,7 +8,8 @@ import { hasFeature } from "../../coordination/core/features.ts";
 import { Queue } from "../../../kit/pure/queue.ts";
 import { warnOnce } from "../../store/caller/arguments.ts";
 import { refusalAfter } from "../../store/caller/failures.ts";
-import { type StoreEndpoint, STORES } from "../../store/caller/endpoint.ts";
+import { STORES } from "../../store/caller/endpoint.ts";
+import type { StoreEndpoint } from "../../store/caller/local_endpoint.ts";
 import {
   AWAIT_COMMIT,
   isRead,

@@ -1,7 +1,8 @@
 import { detached } from "../../../kit/context.ts";
 import { implement, type OperatorCommand, type Service } from "../../member/service.ts";
 import { namespaceOf, QUEUE_NAMESPACES, TASK_STATES } from "../../store/core/keys.ts";
-import { QueueEndpoint, QUEUES } from "./caller/endpoint.ts";
+import { QUEUES } from "./caller/endpoint.ts";
+import { QueueEndpoint } from "./caller/local_endpoint.ts";
 import { COUNTERS_SERVICE } from "./caller/method.ts";
 import type { AddTask } from "./compat/protocol.ts";
 import { addTask } from "./compat/relay.ts";

@@ -21,7 +21,7 @@ import type { GetOrSetOptions, ReadOptions, WriteOptions } from "../types.ts";
 import { decodeValue, encodeStored, MAX_VALUE_LENGTH, storeRule } from "../values.ts";
 import type { SizeRule } from "../value_limits.ts";
 import type { Caller, Returned } from "../../coordination/engine.ts";
-import { StoreEndpoint, STORES, type Stores } from "./endpoint.ts";
+import { isLocal, STORES, type Stores } from "./endpoint.ts";
 import { contentOf, type UpdateInstruction } from "../update_results.ts";
 import type {
   ReadResult,
@@ -87,6 +87,7 @@ export class StoreCalls {
   /** Every method of the handle can reach this. */
   policy: PolicyHandle | undefined;
   #engine: Caller | undefined;
+  #isLocal = false;
   #decoded!: DecodedValues;
 
   constructor(name: string, ttlMs: number, host: StoreHost<Caller>) {
@@ -104,6 +105,7 @@ export class StoreCalls {
     const context = this.#host.running(known === WRITE_OPTIONS ? "write" : "read");
     if (context !== this.#engine) {
       this.stores = (this.#engine = context).connect(STORES);
+      this.#isLocal = isLocal(this.stores);
       this.#decoded = context.components.get(DECODED_VALUES, () => new DecodedValues());
     }
     if (options !== NO_OPTIONS) warnOfUnknown(context, options, known);
@@ -181,7 +183,7 @@ export class StoreCalls {
   ): Promise<WriteResult<Type>> {
     try {
       const context = this.enter(options, WRITE_OPTIONS, type === "set" ? undefined : type);
-      const isPaced = this.#host.isPaced === true && this.stores instanceof StoreEndpoint;
+      const isPaced = this.#host.isPaced === true && this.#isLocal;
       const settings = settingsOf(options, isPaced);
       checkKey(key);
       const written = this.stores.write(

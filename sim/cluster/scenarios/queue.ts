@@ -56,7 +56,7 @@ export const scenario: Scenario = {
       "adds-overtake",
       "The adds of one key are sent concurrently, so retries can reorder them.",
       [
-        "cluster/services/queues/caller/endpoint.ts",
+        "cluster/services/queues/caller/operations.ts",
         "{ signal, stats, isOrdered }",
         "{ signal, stats }",
       ],

@@ -101,7 +101,7 @@ export const storeBugs: readonly ClusterBug[] = Object.freeze([
   bug(
     "read-overtakes-write",
     "A read does not wait for its member's unawaited write.",
-    "caller/endpoint",
+    "caller/local_endpoint",
     "isOrdered: true, readLocally",
     "readLocally",
   ),
@@ -323,7 +323,7 @@ export const operationBugs: readonly ClusterBug[] = Object.freeze([
   bug(
     "nearest-overtakes-write",
     "A local read does not wait for its member's unawaited write.",
-    "caller/endpoint",
+    "caller/local_endpoint",
     "requests.hasPendingWrites(partition, key)",
     "false",
   ),

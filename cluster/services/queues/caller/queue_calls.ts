@@ -25,7 +25,8 @@ import type {
   TaskOptions,
 } from "./types.ts";
 import type { Caller } from "../../../coordination/engine.ts";
-import { type QueueEndpoint, QUEUES } from "./endpoint.ts";
+import { QUEUES } from "./endpoint.ts";
+import type { QueueEndpoint } from "./local_endpoint.ts";
 import type { ComponentKey } from "../../../coordination/components.ts";
 
 const TASK_IDS: ComponentKey<TaskIds> = { name: "task ids" };
