@@ -19,7 +19,7 @@ interface Item {
   isLost: boolean;
 }
 
-const isOutage = (error: unknown) =>
+const isExpectedFailure = (error: unknown) =>
   ["ClusterError", "StoppedError"].includes((error as Error).name) ||
   (error as { code?: string }).code === "ECONNREFUSED";
 
@@ -100,7 +100,7 @@ export class Flood implements Workload {
       await holder.put(key, item.text);
       item.outcome = "acknowledged";
     } catch (error) {
-      if (!isOutage(error)) throw error;
+      if (!isExpectedFailure(error)) throw error;
       if (isFull(error)) site.world.count(`full-${kind}`);
       if ((error as { outcome?: string }).outcome === "not-done") item.outcome = "refused";
     }
@@ -156,7 +156,7 @@ export class Flood implements Workload {
         try {
           return await call();
         } catch (error) {
-          if (isFull(error) || !isOutage(error)) throw error;
+          if (isFull(error) || !isExpectedFailure(error)) throw error;
         }
       }
     };

@@ -125,6 +125,11 @@ export class LeasedLock {
     }
   }
 
+  /** Whether its lease has ended. The signal shows that only after a timer, which a blocked thread delays. */
+  get isExpired(): boolean {
+    return this.#remainingMs() <= 0;
+  }
+
   /** Aborts the signal of a held lock, and stops renewing it. */
   lose(reason: Error): void {
     if (this.#token === undefined || this.#abort.reason !== undefined) return;
@@ -137,8 +142,7 @@ export class LeasedLock {
   /** Deletes the ticket. It tries until `stopped` aborts, at most for a lease. Never rejects. */
   async release(stopped: AbortSignal): Promise<void> {
     this.placed.resolve();
-    // Work that blocked the thread ends before any timer fires.
-    if (this.#remainingMs() <= 0) this.lose(leaseExpired());
+    if (this.isExpired) this.lose(leaseExpired());
     this.#cancelCheck?.();
     this.#abort.abort(new ClusterError("gone", "The work has ended"));
     const acquiring = this.#acquiring;

@@ -61,7 +61,7 @@ export class ClientLocks implements TicketSource<ClientExclusiveOptions> {
     try {
       const held = await lock.acquire(ifAvailable, waiting.signal, this.#enqueue(name, lock));
       if (held === undefined) return void await release();
-      return { held, release, isLost: () => waiting.signal.aborted };
+      return { held, release, isLost: () => waiting.signal.aborted || lock.isExpired };
     } catch (error) {
       void end();
       throw error;

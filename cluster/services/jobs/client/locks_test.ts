@@ -71,6 +71,16 @@ function hold({ take }, options) {
 }
 
 describe("a client's lock", SLOW, () => {
+  it("counts as lost if other work blocks beyond its lease before its own starts", async () => {
+    const members = await Members.of("a", 1);
+    const { tickets, link } = clientOf(members.all[0]);
+    const ticket = await members.finish(tickets.take(NAME, { leaseMs }));
+    assertEquals(ticket.isLost(), false);
+    link.suspendedMs = leaseMs;
+    assertEquals(ticket.isLost(), true);
+    await members.finish(ticket.release());
+  });
+
   it("shares one queue and growing tokens with members", async () => {
     const members = await Members.of("abc", 3);
     const [leader, b, c] = members.around(NAME);

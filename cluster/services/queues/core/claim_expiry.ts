@@ -39,7 +39,7 @@ export class ClaimExpiry {
     this.#lastMs = nowMs;
   }
 
-  /** Starts the lease of a silent holder unless it is running, and returns {@link isAbandoned}. */
+  /** Starts a claim's lease the first time that its holder is found silent, and returns {@link isAbandoned}. */
   check(claim: Claim, holder: HolderStatus): boolean {
     if (holder === "silent" && !this.#silentSinceMs.has(claim)) {
       this.#silentSinceMs.set(claim, this.#servedMs);

@@ -63,7 +63,8 @@ export class ClaimLeases {
 
   /** Starts a lease. Call it when the claim request is sent, since no leader can start earlier. */
   open(session: number, survives: Survival, nowMs: number): ClaimLease {
-    // An outage may begin just before a renewal is due, so the lease is longer by one interval.
+    // An outage may begin just before a renewal is due. A claim that must outlast an outage of
+    // `stalledAfterMs` therefore gets the time between two renewals on top.
     const lengthMs = this.#stalledAfterMs + (survives === "outages" ? this.#marginMs : 0);
     const renewedMs = this.#isClient ? nowMs : -Infinity;
     return { session, survives, lengthMs, startMs: nowMs, renewedMs };

@@ -173,7 +173,10 @@ export function suspectsOf(backlog: Backlog): Backlog[4] {
   return backlog.length > 4 ? backlog[4] : undefined;
 }
 
-/** The result of `claim`. In the response, a line with each task's data follows; it is empty if the task is gone. */
+/**
+ * The result of `claim`. The response appends the data of each task after a line break. That text is
+ * empty if the task has been deleted since, as a repeated request can find.
+ */
 export type Claimed = readonly [
   tasks: readonly (readonly [name: string, attempt: number, token: number, keepsResult?: true])[],
   remaining: Backlog,
