@@ -6,6 +6,8 @@ import { MAX_POLICIES } from "../coordination/core/reducer/policies.ts";
 import { policyNamed } from "../coordination/core/state.ts";
 import { engineInternalsOf } from "../member/internals.ts";
 import { ADMIN_OPERATIONS, runAdminOperation } from "../member/operator/admin_operations.ts";
+import { declareStorePolicy } from "../member/relay/declared.ts";
+import { callQueue } from "../services/queues/relay.ts";
 import { assertRefused, clusterOf, range } from "./_harness.ts";
 import { RETRY_AFTER_CALLS } from "./caller/declarations.ts";
 import { reclaimerOf } from "./policies/reclaimer.ts";
@@ -117,6 +119,92 @@ for (const [kind, { command, limitOf, open }] of Object.entries(KINDS)) {
         limits.push(limitOf(recordOf(a, kind, "x")));
       }
       assertEquals(limits, [undefined, 1e6, 2e6, 2e6]);
+    });
+
+    it("do not come back over a default that was declared later", async () => {
+      const { world, members: [a, b] } = await clusterOf("ab");
+      const older = open(a, "x", 1e6), replaced = open(a, "y", 1e6);
+      await Promise.all([older.write(), replaced.write()]);
+      await older.clear();
+      await reclaim(a, kind, "x");
+      await open(b, "x", Infinity).write();
+      // An earlier release's declaration has no version.
+      const reset = kind === "stores" ? { evict: false } : { policy: {} };
+      await during(a, runtimeOf(a).propose({ ...command, ...reset, name: "y" }));
+      await world.advance(100);
+      await Promise.all([older.write(), replaced.write()]);
+      assertEquals([..."xy"].map((name) => limitOf(recordOf(a, kind, name))), [
+        undefined,
+        undefined,
+      ]);
+    });
+
+    it("need no room for the default", async () => {
+      const { members: [a] } = await clusterOf("a");
+      const first = open(a, "x", 1e6);
+      await first.write();
+      await first.clear();
+      await reclaim(a, kind, "x");
+      await fill(a, MAX_POLICIES);
+      await open(a, "y", Infinity).write();
+    });
+
+    it("delay no other store while their commit stalls", async () => {
+      const { world, members: [a] } = await clusterOf("a");
+      const runtime = runtimeOf(a), propose = runtime.propose.bind(runtime);
+      const gate = Promise.withResolvers(), text = "v".repeat(10_000);
+      runtime.propose = (one, signal) =>
+        one.type === command.type
+          ? gate.promise.then(() => propose(one, signal))
+          : propose(one, signal);
+      const options = { maxBytes: 1e8 };
+      const handle = kind === "stores" ? a.store("x", options) : queue(a, "x", options);
+      let waiting = 200, others = 20;
+      const writes = range(waiting).map(async (i) => {
+        await (kind === "stores" ? handle.set(`k${i}`, text) : handle.add(text));
+        waiting--;
+      });
+      if (kind === "stores") writes.push(handle.delete("k0"));
+      await world.advance(100);
+      for (const i of range(others)) a.store("plain").set(`k${i}`, text).then(() => others--);
+      await world.advance(2_000);
+      assertEquals([waiting, others], [200, 0]);
+      gate.resolve();
+      await Promise.all(writes);
+      if (kind === "stores") assertEquals(await handle.get("k0"), undefined);
+    });
+
+    it("make room for those of a backup", async () => {
+      const { members: [source] } = await clusterOf("a");
+      await fill(source, MAX_POLICIES - 1);
+      await open(source, "used", 1e6).write();
+      const backup = await new Response(source.backup()).blob();
+      const { members: [target] } = await clusterOf("a");
+      const idle = open(target, "idle", 1e6);
+      await idle.write();
+      await idle.clear();
+      await target.restore(backup.stream());
+      const limits = ["used", "idle"].map((name) => limitOf(recordOf(target, kind, name)));
+      assertEquals(limits, [1e6, undefined]);
+    });
+
+    it("stay once a client of an earlier release relies on them", async () => {
+      const { members: [a] } = await clusterOf("a");
+      const { write, clear } = open(a, "x", 1e6);
+      await write();
+      await clear();
+      const policy = { maxBytes: 2e6 };
+      await during(
+        a,
+        kind === "stores"
+          ? declareStorePolicy(runtimeOf(a), { store: "x", policy, ifAbsent: true })
+          : callQueue(runtimeOf(a).host, {
+            queue: "x",
+            call: { method: "configureIfAbsent", policy },
+          }),
+      );
+      await reclaim(a, kind, "x");
+      assertEquals(limitOf(recordOf(a, kind, "x")), 1e6);
     });
 
     it("stay if anyone writes while they are marked", async () => {
@@ -234,6 +322,9 @@ describe("a policy", () => {
     await assertRefused(admin(a, "/drop-policy", { queue: "x" }), "notEmpty", "resume it");
     await tasks.resume();
     assertEquals(await isKept(), false);
+    await assertRefused(tasks.result("expired"), "unknownTask");
+    const plain = queue(a, "plain");
+    await assertRefused(plain.result(await plain.add(1)), "resultsNotKept");
   });
 
   it("is restored by a worker before it claims the tasks of a producer that declares none", async () => {

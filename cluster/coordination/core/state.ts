@@ -299,6 +299,8 @@ export interface State {
   readonly persistence?: number;
   /** Set when it shrinks below three members, so that they keep comparing their clocks. Needs level 7. */
   readonly hadThreeMembers?: true;
+  /** A policy has been reclaimed or dropped, so a name without a record may have had one. Needs level 8. */
+  readonly hasReclaimed?: true;
   /**
    * The latest ranges that `advance` has skipped, oldest first. No command depends on them, so they
    * need no level: releases up to 0.7.0 merely add none.

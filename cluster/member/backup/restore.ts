@@ -29,6 +29,7 @@ import {
   type ReadChunk,
 } from "./format.ts";
 import { gunzipIfNeeded } from "./gzip.ts";
+import { makeRoomForPolicies } from "./policy_room.ts";
 import type { StoredFormats } from "./stored_formats.ts";
 import type { LeaderService } from "./leader_service.ts";
 import type { BackupOptions } from "./types.ts";
@@ -64,7 +65,7 @@ export class Restore {
     }
     const read = gunzipIfNeeded(input);
     let bytes = 0;
-    const frames = readBackup(async () => {
+    let frames = readBackup(async () => {
       const chunk = await (signal ? abortable(read(), signal) : read());
       bytes += chunk?.length ?? 0;
       return chunk;
@@ -74,14 +75,17 @@ export class Restore {
     if (first.value?.type !== "policies") throw damaged("a frame is missing");
     // So does a cluster that has data, unless it arrives just now.
     this.#context.data.expiryClock.check(); // so that expired entries need not be loaded
-    if (this.#context.state.restore === undefined) await this.#assertEmpty(undefined, signal);
+    const policies: readonly StoreRecord[] = first.value.content;
+    if (this.#context.state.restore === undefined) {
+      await this.#assertEmpty(undefined, signal);
+      frames = await makeRoomForPolicies(this.#context, policies, frames);
+    }
     await this.#begin();
     try {
       if (!this.#context.state.restore?.hasData) await this.#assertEmpty(this.#id, signal);
       await this.#mark({ phase: "load" });
       // Removes an unfinished restore's entries, and cached values that predate the restored data.
       await this.#clear();
-      const policies: readonly StoreRecord[] = first.value.content;
       // Caches must evict while they load. Other limits could refuse data that the source held.
       await this.#configure(policies.filter(({ evict }) => evict));
       let entries = 0;
@@ -171,7 +175,11 @@ export class Restore {
         ...(typeof persist === "boolean" && { persist }),
         ...declaredAgain(declaredVersion),
       };
-      await this.#context.propose({ type: "configureStore", ...policy });
+      if ((await this.#context.propose({ type: "configureStore", ...policy })).done) continue;
+      this.#context.logger.warn(
+        "a store was restored without its policy, as too many stores have one",
+        { store: name },
+      );
     }
   }
 

@@ -3,9 +3,7 @@ import { assertConsensus } from "../../coordination/coordination.ts";
 import { ClusterError } from "../../coordination/errors.ts";
 import { isRequestOrder } from "../../../kit/pure/request_order.ts";
 import { StoppedError } from "../../../kit/stopped_error.ts";
-import { declaredBy } from "./declared.ts";
-import { checkName, checkPolicy, type StorePolicyOptions } from "../../store/caller/arguments.ts";
-import { commitPolicy } from "../../store/caller/policy.ts";
+import { declareStorePolicy } from "./declared.ts";
 import type { Connection } from "../../../transport/rpc/connection.ts";
 import { MemberRpc } from "../../../transport/rpc/member_rpc.ts";
 import { type ClientHandlers, entriesOf, type Service, type ServiceContext } from "../service.ts";
@@ -128,7 +126,7 @@ export class ClientRelay {
         return { type: "result", value: this.#context.state.cluster, status };
       }
       case "storePolicy":
-        return { type: "result", value: String(await this.#declarePolicy(request)) };
+        return { type: "result", value: String(await declareStorePolicy(this.#context, request)) };
       case "timedOut": {
         const text = `A client reports: ${String(request.message).slice(0, MAX_REPORT_LENGTH)}`;
         this.#context.monitor.raise("client timeouts", text);
@@ -142,26 +140,6 @@ export class ClientRelay {
       default:
         throw new TypeError("Cannot serve the client's request as it is unknown: upgrade members");
     }
-  }
-
-  async #declarePolicy(
-    { store, policy, ifAbsent, isFirst = false, order, declaredVersion }: ClientRequest & {
-      readonly type: "storePolicy";
-    },
-  ): Promise<number> {
-    const context = this.#context;
-    checkName("its name", store);
-    checkPolicy(policy as StorePolicyOptions);
-    const declared = declaredBy(context.state, declaredVersion, ifAbsent);
-    const isKept = ifAbsent && declared.declaredVersion === undefined &&
-      context.state.stores?.some(({ name }) => name === store);
-    if (isKept) return 0;
-    const origin = { ...declared, order, isFirst };
-    return await context.calls.run(
-      "configure a store",
-      {},
-      () => commitPolicy(context, store, policy, origin),
-    );
   }
 }
 

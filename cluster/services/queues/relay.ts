@@ -60,12 +60,18 @@ export async function callQueue(
       const queues = context.connect(QUEUES);
       const ifAbsent = call.method === "configureIfAbsent";
       const declared = declaredBy(context.state, call.declaredVersion, ifAbsent);
+      let { policy } = call;
       if (ifAbsent && declared.declaredVersion === undefined) {
         // An empty change makes this member's state current, and waits for the leaders to have it.
         await queues.configure(action, { name: queue }, {});
-        if (!hasPolicy(context.state.queues?.find(({ name }) => name === queue), {})) return;
+        const kept = context.state.queues?.find(({ name }) => name === queue);
+        if (kept !== undefined && !hasPolicy(kept, {})) {
+          if (kept.declaredVersion === undefined) return;
+          // This client cannot restore the policy, so a commit without a version keeps it from being reclaimed.
+          policy = kept.policy;
+        }
       }
-      const change = { name: queue, ...declared, policy: call.policy, order };
+      const change = { name: queue, ...declared, policy, order };
       return await queues.configure(action, change, {});
     }
     default:

@@ -70,8 +70,8 @@ export class Call {
   next: Call | undefined;
   /** Whether it waits for earlier calls. */
   isHeld: boolean = false;
-  /** The number of earlier `clear` calls that it waits for. */
-  clearings: number = 0;
+  /** It waits for this many events before it starts: ends of earlier `clear` calls, and the commit of its policy. */
+  blockers: number = 0;
   onFinish: (() => void)[] | undefined;
   isInWindow: boolean = false;
 

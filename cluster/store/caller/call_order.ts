@@ -81,8 +81,14 @@ export class CallOrder {
     calls.last = call;
     calls.firstHeld ??= call;
     if (isWrite(call)) calls.writes++;
-    if (this.#clearings.size > 0) this.#awaitClearings(call, calls);
+    if (this.#clearings.size > 0) this.#awaitClearings(call);
     this.#advance(calls);
+  }
+
+  /** Ends one of the waits that a queued call counts in `blockers`. */
+  unblock(call: Call): void {
+    call.blockers--;
+    this.#advance(call.keyCalls!);
   }
 
   /** Removes a finished call, and starts those that waited for it. */
@@ -156,13 +162,10 @@ export class CallOrder {
     );
   }
 
-  #awaitClearings(call: Call, calls: KeyCalls): void {
+  #awaitClearings(call: Call): void {
     for (const clearing of this.#clearingsOf(call.partition, call.operation.key)) {
-      call.clearings++;
-      listenersOf(clearing, call.partition).push(() => {
-        call.clearings--;
-        this.#advance(calls);
-      });
+      call.blockers++;
+      listenersOf(clearing, call.partition).push(() => this.unblock(call));
     }
   }
 
@@ -173,7 +176,7 @@ export class CallOrder {
     for (let call = calls.firstHeld; call !== undefined; call = calls.firstHeld) {
       // An aborted call is about to be removed. It has no sequence number for its successor to name.
       if (call.signal?.aborted) break;
-      if (call.clearings > 0 || calls.started >= calls.maxStarted) break;
+      if (call.blockers > 0 || calls.started >= calls.maxStarted) break;
       const { previous, operation: { type, key } } = call;
       if (previous !== undefined && type === "call" && !this.#options.canPipelineCalls()) break;
       if (previous !== undefined && !runTogether(previous, call)) {

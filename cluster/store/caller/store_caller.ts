@@ -173,8 +173,10 @@ export class StoreCaller {
     const call = new Call(partition, first, settings, handle, clock.now(), wallMs());
     this.#calls.add(call);
     this.#cancelTick ??= clock.setTimer(TICK_MS, this.#tick);
+    // It waits outside the windows, whose room the calls of other stores and queues need.
+    if (call.policy?.isInForce === false && this.#awaitsPolicy(call)) call.blockers++;
     if (settings.isOrdered) this.order.add(call);
-    else this.#start(call);
+    else if (call.blockers === 0) this.#start(call);
     return call.outcome.promise as Promise<T>;
   }
 
@@ -319,8 +321,11 @@ export class StoreCaller {
 
   #awaitsPolicy(call: Call): boolean {
     const resume = (error: unknown): void => {
-      if (error === undefined) return this.#attempt(call);
-      this.#fail(call, failedPolicy(error, call.openWrites > 0 ? "unknown" : "not-done"));
+      if (error !== undefined) {
+        this.#fail(call, failedPolicy(error, call.openWrites > 0 ? "unknown" : "not-done"));
+      } else if (call.isInWindow) this.#attempt(call);
+      else if (call.keyCalls === undefined) this.#start(call);
+      else this.order.unblock(call);
     };
     return call.policy!.holds(call, (error) => runStep(() => resume(error), this.#context.fail));
   }

@@ -36,8 +36,8 @@ export const scenario: Scenario = {
     ...tripping("a queue's earlier policy", [
       bug("late-policy-wins", "A member commits a client's policy as its own.", [
         QUEUE_CALLS,
-        "policy: call.policy, order }",
-        "policy: call.policy }",
+        "policy, order }",
+        "policy }",
       ]),
     ]),
     ...tripping("a store's earlier policy", [

@@ -84,17 +84,21 @@ export function versionsAfter(
   change: PolicyChange,
 ): PolicyVersions {
   const { declaredVersion, isDefault, isSame, version } = change;
-  if (declaredVersion === undefined || !hasFeature(state, "reclaimedPolicies")) return {};
+  if (!hasFeature(state, "reclaimedPolicies")) return {};
+  if (declaredVersion === undefined) {
+    // Without a record, the process that declared the replaced policy would restore it.
+    return isDefault && before?.declaredVersion !== undefined ? { declaredVersion: version } : {};
+  }
   const previous = policyVersionOf(before);
   // A process of an earlier release may still rely on the record, and cannot restore it.
   if (previous === Infinity && !isDefault) return {};
   if (isRestoration(change)) {
     return { declaredVersion: Math.min(declaredVersion, version), isRestored: true };
   }
-  // The default needs a record only to outrank the policy that it replaces.
-  if (isDefault && previous === 0) return {};
+  // The default needs a record only to outrank the policy that it replaces, which may have been reclaimed.
+  if (isDefault && previous === 0 && !state.hasReclaimed) return {};
   // A restored policy may be older than one that another process has yet to restore.
-  return { declaredVersion: isSame && !before!.isRestored ? previous : version };
+  return { declaredVersion: isSame && previous > 0 && !before!.isRestored ? previous : version };
 }
 
 /**
@@ -146,7 +150,7 @@ export function reclaimPolicies(draft: StateDraft, command: ReclaimPolicies): Ou
   });
   assert(step === "drop" || after.length === records.length, "only a drop removes a policy");
   if (records.every((record, at) => record === after[at])) return undefined;
-  draft.set({ [kind]: Object.freeze(after) });
+  draft.set({ [kind]: Object.freeze(after), ...step === "drop" && { hasReclaimed: true } });
   const excluded = (all: readonly PolicyRecord[]) =>
     all.filter((record) => "evict" in record && !isPersistedStore(record)).length;
   if (before.persistence !== undefined && excluded(after) !== excluded(records)) {

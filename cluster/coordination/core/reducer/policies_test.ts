@@ -132,7 +132,7 @@ for (const kind of Object.keys(KINDS)) {
     });
 
     it("can repeat a refused declaration, and a restoration makes none late", () => {
-      const { log, limit, reclaim, declare } = clusterOf(kind);
+      const { log, limit, step, reclaim, declare } = clusterOf(kind);
       const version = declare(1, 0);
       for (let i = 1; i < MAX_POLICIES; i++) declare(1, 0, { name: `${i}` });
       const another = { name: "y", order: ["client", 1] };
@@ -140,7 +140,12 @@ for (const kind of Object.keys(KINDS)) {
       reclaim();
       declare(1, 0, another);
       assertEquals(log.state[kind].at(-1).name, "y");
-      declare(0, undefined, { name: "y" });
+      step("mark", { names: ["y"] });
+      step("drop", {
+        names: ["y"],
+        surveyedVersion: log.state.version,
+        cluster: log.state.cluster,
+      });
       declare(1, version, { order: ["member", 2] });
       declare(2, 0, { order: ["member", 1] });
       assertEquals(limit(), 2);

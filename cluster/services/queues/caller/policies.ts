@@ -170,6 +170,8 @@ export class Policies {
     this.#lastProposal = proposal.catch(() => {});
     const version = await proposal;
     if (version !== undefined) return this.#versionOf(change, version);
+    // The default policy is in force without a record.
+    if (change.policy !== undefined && hasPolicy(undefined, change.policy)) return 0;
     throw new ClusterError(
       "tooLarge",
       `Cannot ${action} as ${MAX_POLICIES} queues have a policy that cannot be reclaimed: see the command policies, or use fewer queues, with a 'key' for each tenant`,

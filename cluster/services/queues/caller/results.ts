@@ -54,6 +54,7 @@ export async function outcomeOf(
     // A partition that has never had data evaluates no query.
     const outcome: TaskOutcome = read ??
       [policiesOf(context).recordOf(queue)?.policy.keepResultMs ? "unknown" : "notKept"];
+    if (outcome[0] === "notKept" && await mayBeReclaimed(context, task, signal)) return ["unknown"];
     const leftMs = untilMs - clock.now();
     if (outcome[0] !== "pending" || leftMs < 1) return outcome;
     const { state } = context;
@@ -63,6 +64,16 @@ export async function outcomeOf(
     const isServed = await (leftMs < Infinity ? within(clock, leftMs, ended) : ended);
     if (isServed === false) await pause(clock, RETRY_MS, signal);
   }
+}
+
+/** An expired result leaves its queue empty, after which the policy that kept it can be reclaimed. */
+async function mayBeReclaimed(
+  context: StoreContext,
+  { partition, queue, name }: TaskAddress,
+  signal: AbortSignal,
+): Promise<boolean> {
+  return context.state.hasReclaimed === true && policiesOf(context).recordOf(queue) === undefined &&
+    await sendQuery(context, partition, { type: "get", queue, name }, signal) === undefined;
 }
 
 interface Waiters {

@@ -175,7 +175,7 @@ export function suspectsOf(backlog: Backlog): Backlog[4] {
 
 /**
  * The result of `claim`. The response appends the data of each task after a line break. That text is
- * empty if the task has been deleted since, as a repeated request can find.
+ * empty if the response is full, or if a repeated request finds the task deleted.
  */
 export type Claimed = readonly [
   tasks: readonly (readonly [name: string, attempt: number, token: number, keepsResult?: true])[],
