@@ -18,9 +18,19 @@ describe(
   bun ? needsBrowser() : { skip: "no bundler in this runtime" },
   () => {
     it("is small, watches from another origin, and follows refusals and a crash", async () => {
-      const entrypoints = [fileURLToPath(new URL("./mod.ts", import.meta.url))];
-      const code = await (await bun!.build({ entrypoints, target: "browser", minify: true }))
-        .outputs[0]!.text();
+      // The other exports are for stores, which need the secret and so cannot be used in a browser.
+      const names = "ClusterError, createClient, QuorumError, StoppedError, UnrecoverableError";
+      const [entry, module] = ["entry.ts", "mod.ts"].map((name) =>
+        fileURLToPath(new URL(name, import.meta.url))
+      );
+      const files = { [entry]: `export { ${names} } from ${JSON.stringify(module)};` };
+      const { outputs } = await bun!.build({
+        entrypoints: [entry],
+        files,
+        target: "browser",
+        minify: true,
+      });
+      const code = await outputs[0]!.text();
       assert(gzipSync(code).length < 18_000, `${gzipSync(code).length} bytes`);
       await using world = await shop();
       const { key, servers, members: { a } } = world;

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { assertBoolean } from "../../kit/pure/arguments.ts";
 import type { Coordination } from "../coordination/coordination.ts";
 import { trimSecret } from "../../kit/environment.ts";
 import type { Logger } from "../../kit/logger.ts";
@@ -70,7 +71,7 @@ export function settingsOf(options: ClientOptions): Settings {
   assertInteger(ACTION, "timeoutMs", timeoutMs, MAX_TIMEOUT_MS);
   assertInteger(ACTION, "connectTimeoutMs", connectTimeoutMs, MAX_TIMEOUT_MS);
   if (cacheTtlMs !== 0) assertInteger(ACTION, "cacheTtlMs", cacheTtlMs ?? 1, MAX_TIMEOUT_MS);
-  if (typeof discover !== "boolean") fail("'discover' must be true or false", discover);
+  assertBoolean(ACTION, "discover", discover);
   if (
     (etcd !== undefined || clusterName !== undefined) &&
     (typeof clusterName !== "string" || !clusterName)
