@@ -29,7 +29,7 @@ export class ClientPolicies {
   readonly #kinds = new Map<{ readonly all: ReadonlyMap<string, Declaration> }, RequestOf>();
   /** The cluster that has committed each declaration. It is empty until one has. */
   readonly #clusterIds = new WeakMap<object, string>();
-  /** The last commit of each store's policy. */
+  /** The last commit of each store's policy, until it has ended. */
   readonly #storeCommits = new WeakMap<object, { setsPersist: boolean; ended: AbortController }>();
   readonly #restored = new WeakMap<Link, Promise<unknown>>();
   readonly #complete = new WeakSet<Link>();
@@ -119,16 +119,22 @@ export class ClientPolicies {
     const request = this.#storeRequest(declaration, declaration.version > 0);
     const last = this.#storeCommits.get(declaration), ended = new AbortController();
     const setsPersist = declaration.policy.persist !== undefined;
-    const followsLast = previous !== undefined && last!.setsPersist && !setsPersist;
+    const followsLast = last?.setsPersist === true && !setsPersist;
     this.#storeCommits.set(declaration, { setsPersist: setsPersist || followsLast, ended });
     // A policy that this one replaces as a whole must not be sent again after it.
     if (followsLast) await previous;
     else last?.ended.abort();
-    const clusterId = this.#session.link?.clusterId ??
-      (await this.#session.request({ type: "ready" })).value;
-    // Such a member gets the policy with each call instead.
-    if (clusterId === "") throw new TypeError("Cannot declare a policy at release 0.6.0");
-    return await this.#commit(declaration, request, ended.signal);
+    try {
+      const clusterId = this.#session.link?.clusterId ??
+        (await this.#session.request({ type: "ready" })).value;
+      // Such a member gets the policy with each call instead.
+      if (clusterId === "") throw new TypeError("Cannot declare a policy at release 0.6.0");
+      return await this.#commit(declaration, request, ended.signal);
+    } finally {
+      if (this.#storeCommits.get(declaration)?.ended === ended) {
+        this.#storeCommits.delete(declaration);
+      }
+    }
   }
 
   #storeRequest(declaration: Declaration<DeclaredPolicy>, ifAbsent: boolean): Request {
