@@ -64,8 +64,8 @@ export class Trial {
     return keyIn(this.partition, prefix);
   }
 
-  configure(options: QueueOptions): Promise<void> {
-    return policiesOf(this.context).commit("configure", {
+  async configure(options: QueueOptions): Promise<void> {
+    await policiesOf(this.context).commit("configure", {
       name: this.name,
       policy: policyOf(options)!,
     }, {});

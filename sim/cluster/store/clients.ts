@@ -22,8 +22,7 @@ interface IdempotentUpdate {
 type Caller = Process | { readonly cluster: ClusterClient };
 
 const STORE = "texts";
-/** It outlasts a run and its clock jumps. */
-const LONG_TTL_MS = 365 * 86_400_000;
+
 const storeOn = ({ cluster }: Caller) => cluster.store<string>(STORE);
 
 /** A store client on each process. Together they use every call and option, and check its guarantee. */
@@ -127,7 +126,8 @@ export class StoreCallers implements Workload {
   #change(process: Caller, key: string, text: string, draw: number, random: Prng): Promise<void> {
     if (draw < 0.60) return this.#write(process, "write", key, draw < 0.44 ? null : text);
     if (draw < 0.78) return this.#write(process, "append", key, text);
-    if (draw < 0.82) return this.#write(process, "append", key, text, LONG_TTL_MS);
+    // A finite TTL would make members report the skewed clocks that these scenarios never correct.
+    if (draw < 0.82) return this.#write(process, "append", key, text, Infinity);
     if (draw < 0.85) return this.#decline(process, key);
     const earlier = this.#updates.at(-1 - Math.floor(random() ** 2 * this.#updates.length));
     if (draw < 0.93 && earlier !== undefined && !this.#history.isRetired(earlier.key)) {
