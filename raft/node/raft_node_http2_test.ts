@@ -3,8 +3,8 @@ import { assert, assertEquals } from "@std/assert";
 import { describe, it } from "node:test";
 import { Node, swim } from "../../mod.ts";
 import { needs } from "../../tests/_needs.ts";
-import { http2, type Http2Transport } from "../../transport/http2.ts";
-import { listen, type Listener } from "../../transport/server/listen.ts";
+import { http2 } from "../../transport/http2.ts";
+import { listen } from "../../transport/server/listen.ts";
 import { shareTransport } from "../../transport/shared.ts";
 import { Journal, line } from "./_harness_nodes.ts";
 import { RaftNode } from "./raft_node.ts";
@@ -12,9 +12,6 @@ import { MemorySnapshotStore } from "../snapshot/memory_snapshot_store.ts";
 import { MemoryLogStore } from "../wal/memory_log_store.ts";
 
 interface Member {
-  readonly id: string;
-  readonly transport: Http2Transport;
-  readonly listener: Listener;
   readonly journal: Journal;
   readonly node: RaftNode<number>;
   readonly gossip: Node;
@@ -31,11 +28,16 @@ async function seen(nodes: readonly RaftNode<number>[], wanted: () => boolean): 
   assert(wanted());
 }
 
-async function group(ids: readonly string[]): Promise<readonly Member[]> {
+async function group(
+  ids: readonly string[],
+  cleanup: AsyncDisposableStack,
+): Promise<readonly Member[]> {
   const transports = ids.map(() => http2());
   const listeners = await Promise.all(transports.map(({ fetch }) => listen({ fetch })));
+  for (const listener of listeners) cleanup.use(listener);
   const bootstrap = ids.map((id, i) => ({ id, address: listeners[i]!.addr }));
-  return await Promise.all(ids.map(async (id, i) => {
+  const members: Member[] = [];
+  for (const [i, id] of ids.entries()) {
     const shared = shareTransport(transports[i]!);
     const address = listeners[i]!.addr;
     const gossip = new Node({
@@ -45,6 +47,7 @@ async function group(ids: readonly string[]): Promise<readonly Member[]> {
       gossip: swim("fast"),
       transport: shared.gossip,
     });
+    cleanup.defer(() => gossip.stop());
     await gossip.start(listeners.slice(0, i).map(({ addr }) => addr));
     const journal = new Journal();
     const node = await RaftNode.open<number>({
@@ -62,13 +65,15 @@ async function group(ids: readonly string[]): Promise<readonly Member[]> {
       timeoutMs: 30_000,
       enqueueTimeoutMs: 30_000,
     });
-    return { id, transport: transports[i]!, listener: listeners[i]!, journal, node, gossip };
-  }));
+    members.push({ journal, node: cleanup.use(node), gossip });
+  }
+  return members;
 }
 
 describe("RaftNode over HTTP/2", needs("net", "sys", "env", "read"), () => {
   it("replicates on a port shared with gossip, and survives the leader's loss", async () => {
-    const members = await group(["a", "b", "c"]);
+    await using cleanup = new AsyncDisposableStack();
+    const members = await group(["a", "b", "c"], cleanup);
     const nodes = members.map(({ node }) => node);
     await Promise.all(nodes.map((node) => node.propose(line(`from ${node.id}`))));
     await Promise.all(nodes.map((node) => node.readIndex()));
@@ -87,11 +92,5 @@ describe("RaftNode over HTTP/2", needs("net", "sys", "env", "read"), () => {
     await Promise.all(rest.map(({ node }) => node.propose(line("after"))));
     await Promise.all(rest.map(({ node }) => node.readIndex()));
     for (const { journal } of rest) assertEquals(journal.lines, [...lines, "after", "after"]);
-
-    for (const { node, gossip, listener } of members) {
-      await node.close();
-      await gossip.stop();
-      await listener.close();
-    }
   });
 });

@@ -1,7 +1,7 @@
 import { count } from "../../../kit/pure/shapes.ts";
 import type { Declared } from "../../coordination/core/commands.ts";
 import { hasFeature } from "../../coordination/core/features.ts";
-import { OLDEST_DECLARATION } from "../../coordination/core/reducer/policies.ts";
+import { NEW_DECLARATION, OLDEST_DECLARATION } from "../../coordination/core/reducer/policies.ts";
 import { policyNamed, type State } from "../../coordination/core/state.ts";
 import { checkName, checkPolicy, type StorePolicyOptions } from "../../store/caller/arguments.ts";
 import { commitPolicy } from "../../store/caller/policy.ts";
@@ -12,7 +12,7 @@ import type { ClientRequest } from "./protocol.ts";
 export function declaredBy(state: State, version: number | undefined, ifAbsent: boolean): Declared {
   if (version === undefined) return {};
   if (!count(version)) throw new TypeError("Cannot declare a policy as its version is malformed");
-  if (!ifAbsent) return { declaredVersion: 0 };
+  if (!ifAbsent) return { declaredVersion: NEW_DECLARATION };
   return hasFeature(state, "reclaimedPolicies")
     ? { declaredVersion: Math.max(version, OLDEST_DECLARATION) }
     : {};
