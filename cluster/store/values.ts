@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { decodeBase64, encodeBase64 } from "@std/encoding";
+import { encodeBase64 } from "@std/encoding";
 import { Buffer } from "node:buffer";
 import { hasFeature } from "../coordination/core/features.ts";
 import type { State } from "../coordination/core/state.ts";
@@ -317,7 +317,8 @@ function untag(value: unknown, finish: (value: object) => object): unknown {
   const { [TAG]: tagged } = value as {
     readonly [TAG]?: string | [object] | Record<string, string>;
   };
-  if (typeof tagged === "string") return decodeBase64(tagged);
+  // The runtime's decoder is several times as fast as a scripted one. The copy leaves its pool.
+  if (typeof tagged === "string") return new Uint8Array(Buffer.from(tagged, "base64"));
   if (tagged === undefined || Array.isArray(tagged)) {
     return finish(
       Object.fromEntries(

@@ -44,6 +44,14 @@ describe("values", () => {
     });
   });
 
+  it("that are bytes come back in memory of their own", () => {
+    for (const length of [0, 1, 2, 3, 10_000]) {
+      const sent = Uint8Array.from({ length }, (_, i) => 251 * i);
+      const bytes = decodeValue(encodeValue(sent));
+      assertEquals([bytes.constructor, new Uint8Array(bytes.buffer)], [Uint8Array, sent]);
+    }
+  });
+
   it("are refused for their size before the rest is encoded", () => {
     for (const large of ["x".repeat(200), new Uint8Array(200)]) {
       assertThrows(() => encodeValue([large, Symbol()], undefined, 100), Error, "at most 100");

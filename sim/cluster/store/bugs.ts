@@ -381,7 +381,7 @@ export const operationBugs: readonly ClusterBug[] = Object.freeze([
     "A Buffer is decoded as a plain Uint8Array.",
     "values",
     'Buffer.from(content, "base64")',
-    "decodeBase64(content)",
+    'new Uint8Array(Buffer.from(content, "base64"))',
   ),
   {
     name: "entries-miss-own-write",
