@@ -147,11 +147,13 @@ export function canDifferByRuntime(file: string): boolean {
 const RUNTIME_LAYERS = /^(kit|raft|transport|tests\/embedding)\//;
 /** These need Bun's bundler, and skip themselves on Deno. */
 const BUNDLING = /^(cluster\/client\/browser|shard\/bundle)_test/;
+/** Their codecs and hashes can differ by runtime. Elsewhere, slow tests without I/O are simulations. */
+const CODEC_LAYERS = /^(gossip|shard)\//;
 
 /** Whether CI only samples a test file on Bun and Node. On both, these would take 10 minutes. */
 export function alternatesRuntimes(file: string): boolean {
-  return !isQuick(file) && kindOf(file) === "io" && !RUNTIME_LAYERS.test(file) &&
-    !BUNDLING.test(file);
+  if (isQuick(file) || RUNTIME_LAYERS.test(file) || BUNDLING.test(file)) return false;
+  return kindOf(file) === "io" || !CODEC_LAYERS.test(file);
 }
 
 /** Top-level hooks and mocks would also apply to the other files of a batch. */

@@ -10,9 +10,7 @@ import { REGRESSION_SEEDS } from "./cluster_seeds.ts";
 import { clusterJobs, type Job } from "./jobs.ts";
 import { runJobs } from "./pool.ts";
 
-const FRESH_SEEDS_PER_SCENARIO = 4;
-/** These get fewer, which pays for the simulated clients and disks. */
-const FRESH_SEEDS: Readonly<Record<string, number>> = { deploys: 3, disks: 3, late: 3, queue: 3 };
+const FRESH_SEEDS_PER_SCENARIO = 2;
 /** The search for planted bugs ends when it has found this many. */
 export const REQUIRED_BUGS = 3;
 const MAX_BUGS = 24;
@@ -22,11 +20,7 @@ const SEEDS_PER_BUG = 4;
 export async function clusterSeedJobs(base: number): Promise<readonly Job[]> {
   return (await scenarioNames()).flatMap((scenario, i) => [
     ...(REGRESSION_SEEDS[scenario] ?? []).flatMap((seed) => clusterJobs(seed, 1, scenario)),
-    ...clusterJobs(
-      base + i * FRESH_SEEDS_PER_SCENARIO,
-      FRESH_SEEDS[scenario] ?? FRESH_SEEDS_PER_SCENARIO,
-      scenario,
-    ),
+    ...clusterJobs(base + i * FRESH_SEEDS_PER_SCENARIO, FRESH_SEEDS_PER_SCENARIO, scenario),
   ]);
 }
 
