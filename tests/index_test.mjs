@@ -291,6 +291,7 @@ import "../gossip/swim/wire/stream_test.ts";
 import "../gossip/swim/wire/transforms/lzw_test.ts";
 import "../gossip/tags_test.ts";
 import "../kit/addresses_test.ts";
+import "../kit/base64_test.ts";
 import "../kit/clock_test.ts";
 import "../kit/files/inline_sync_test.ts";
 import "../kit/files/node_file_system_test.ts";

@@ -6,6 +6,7 @@
  */
 import { encodeBase64 } from "@std/encoding";
 import { Buffer } from "node:buffer";
+import { bufferFromBase64, bytesFromBase64 } from "../../kit/base64.ts";
 import { hasFeature } from "../coordination/core/features.ts";
 import type { State } from "../coordination/core/state.ts";
 import { upgradePending } from "../coordination/protocol.ts";
@@ -317,8 +318,7 @@ function untag(value: unknown, finish: (value: object) => object): unknown {
   const { [TAG]: tagged } = value as {
     readonly [TAG]?: string | [object] | Record<string, string>;
   };
-  // The runtime's decoder is several times as fast as a scripted one. The copy leaves its pool.
-  if (typeof tagged === "string") return new Uint8Array(Buffer.from(tagged, "base64"));
+  if (typeof tagged === "string") return bytesFromBase64(tagged);
   if (tagged === undefined || Array.isArray(tagged)) {
     return finish(
       Object.fromEntries(
@@ -331,7 +331,7 @@ function untag(value: unknown, finish: (value: object) => object): unknown {
     case "Undefined":
       return undefined;
     case "Buffer":
-      return Buffer.from(content, "base64");
+      return bufferFromBase64(content);
     case "Date":
       return new Date(Number(content));
     case "BigInt":

@@ -1,4 +1,4 @@
-import { decodeBase64 } from "@std/encoding";
+import { bytesFromBase64 } from "../../../kit/base64.ts";
 import { hasFeature } from "../../coordination/core/features.ts";
 import { ClusterError } from "../../coordination/errors.ts";
 import { upgradePending } from "../../coordination/protocol.ts";
@@ -60,7 +60,7 @@ async function* framesOf(
     for (const page of await current) {
       token = Math.max(token, page.token);
       if (page.entries === 0) continue;
-      const frame = decodeBase64(page.frame);
+      const frame = bytesFromBase64(page.frame);
       [entries, bytes] = [entries + (page.isContinued ? 0 : page.entries), bytes + frame.length];
       yield frame;
       await onProgress?.(Object.freeze({ entries, bytes }));

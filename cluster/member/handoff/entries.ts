@@ -4,7 +4,8 @@
  * @module
  */
 import { jsonMethod, type Method } from "../../../transport/rpc/method.ts";
-import { decodeBase64, encodeBase64 } from "@std/encoding";
+import { encodeBase64 } from "@std/encoding";
+import { bytesFromBase64 } from "../../../kit/base64.ts";
 import { crc32 } from "../../../kit/pure/crc32.ts";
 import { shown } from "../../../kit/pure/words.ts";
 import type { DataEntry } from "./provider.ts";
@@ -87,7 +88,7 @@ export function checksumOf(entries: readonly WireEntry[], before: number): numbe
 
 /** Decodes an entry. */
 export function entryOf([key, text, isBytes]: WireEntry): DataEntry {
-  return [key, isBytes === 1 ? decodeBase64(text) : text];
+  return [key, isBytes === 1 ? bytesFromBase64(text) : text];
 }
 
 /** Fetches a page of a provider's partition. */

@@ -380,8 +380,8 @@ export const operationBugs: readonly ClusterBug[] = Object.freeze([
     "buffer-as-bytes",
     "A Buffer is decoded as a plain Uint8Array.",
     "values",
-    'Buffer.from(content, "base64")',
-    'new Uint8Array(Buffer.from(content, "base64"))',
+    "bufferFromBase64(content)",
+    "bytesFromBase64(content)",
   ),
   {
     name: "entries-miss-own-write",

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { decodeBase64 } from "@std/encoding";
+import { bytesFromBase64 } from "../../../../kit/base64.ts";
 import { NO_STATE } from "../../../coordination/core/state.ts";
 import { versionAt, VERSIONS_PER_SECOND } from "../../../coordination/core/versions.ts";
 import { compareMarks } from "../../../store/core/change.ts";
@@ -105,7 +105,7 @@ export function backupOf(
         highest = Math.max(highest, token);
         if (entries === 0) continue;
         if (!isContinued) onEntries(entries);
-        yield decodeBase64(frame);
+        yield bytesFromBase64(frame);
       }
     }
     // The files lack the tokens of missing partitions and lost changes. As after a re-bootstrap,
