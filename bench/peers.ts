@@ -11,7 +11,6 @@
  */
 import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
-import { gzipSync } from "node:zlib";
 import { median } from "../kit/pure/median.ts";
 import { packages, runtime } from "../tasks/runtimes.ts";
 import { type Case, cases, npmCases, type NpmTask, sizes } from "./peers/cases.ts";
@@ -75,10 +74,15 @@ function machine(): string {
   return `${cpu}, ${navigator.hardwareConcurrency} cores, ${Deno.build.os} ${Deno.build.arch}`;
 }
 
-/** The size of `shard/mod.ts`, bundled, minified and gzipped, in bytes. */
+/**
+ * The size of `shard/mod.ts`, bundled, minified and gzipped, in bytes. Bun compresses it, as in the
+ * test of the limit, because each runtime's zlib gives a different size.
+ */
 async function bundleBytes(): Promise<number> {
-  const text = await output(bun, "build", "--minify", "--target=browser", `${root}shard/mod.ts`);
-  return text === "" ? NaN : gzipSync(text, { level: 9 }).length;
+  const options = { entrypoints: [`${root}shard/mod.ts`], minify: true, target: "browser" };
+  const program = `const { outputs } = await Bun.build(${JSON.stringify(options)});
+    console.log(require("node:zlib").gzipSync(await outputs[0].text(), { level: 9 }).length);`;
+  return parseInt(await output(bun, "--eval", program));
 }
 
 type Table = Map<string, Map<string, Measurement>>;
@@ -338,7 +342,7 @@ ${evenAddLines.join("\n")}
   }.
 - Remembered owner lists come on top: a slot of 16 bytes and about 72 bytes for each list of three on V8, at most min(tokens, 65,536) of them: 5.8 MB
   at the most for each sharder or projection that is asked; nothing before the first lookup.
-- \`shard/mod.ts\` bundled (\`bun build --minify\`) and gzipped: ${
+- \`shard/mod.ts\` bundled, minified and gzipped by Bun: ${
     gzipped.toLocaleString("en")
   } bytes (target ≤ 13,650).
 `,

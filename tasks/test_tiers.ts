@@ -152,7 +152,8 @@ const CODEC_LAYERS = /^(gossip|shard)\//;
 
 /** Whether CI only samples a test file on Bun and Node. On both, these would take 10 minutes. */
 export function alternatesRuntimes(file: string): boolean {
-  if (isQuick(file) || RUNTIME_LAYERS.test(file) || BUNDLING.test(file)) return false;
+  if (!canDifferByRuntime(file) || isQuick(file)) return false;
+  if (RUNTIME_LAYERS.test(file) || BUNDLING.test(file)) return false;
   return kindOf(file) === "io" || !CODEC_LAYERS.test(file);
 }
 

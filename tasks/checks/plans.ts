@@ -93,7 +93,7 @@ function threaded(runtime: RuntimeName, files: readonly string[]): Job[] {
 export function ciPlan(seed: number, options: { each: boolean } = { each: false }): Plan {
   const files = testFiles();
   const different = files.filter(canDifferByRuntime);
-  const alternating = batchesOf(different.filter(alternatesRuntimes));
+  const alternating = batchesOf(files.filter(alternatesRuntimes));
   const share = (runtime: RuntimeName, quarter: number): Job[] => {
     const omitted = new Set(alternating.filter((_, i) => (seed + i) % 4 !== quarter).flat());
     return tests(runtime, different.filter((file) => !omitted.has(file)), options);
