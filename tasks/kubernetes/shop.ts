@@ -19,6 +19,8 @@ export const MANIFESTS = ["deployment", "statefulset"] as const;
 export type Manifest = typeof MANIFESTS[number];
 
 const REPLICAS = 3;
+/** Process 1 exits with this code once SIGTERM has closed its member. A kill gives another. */
+const CLOSED_BY_SIGTERM = 143;
 
 /** Options of {@link Shop}. */
 export interface ShopOptions extends Pick<KubeletOptions, "namespace" | "runtimes"> {
@@ -131,7 +133,8 @@ export class Shop implements AsyncDisposable {
     );
     assertEquals(unexpected.slice(0, 5), [], `${unexpected.length} requests to sound pods failed`);
     for (const { name, state, exits } of sound) {
-      assertEquals(exits, state === "running" ? [] : [0], `${name} crashed or was killed`);
+      const expected = state === "running" ? [] : [CLOSED_BY_SIGTERM];
+      assertEquals(exits, expected, `${name} crashed or was killed`);
     }
     assert(new Set(this.running.map(({ node }) => node)).size === REPLICAS, "Pods share a node");
   }
