@@ -92,7 +92,8 @@ export class ProgressChecks {
       if (found) return found;
       await this.sleep(100);
     }
-    throw new Violation(`${what}: ${this.#world.unsettled()}`);
+    const reason = this.#world.unsettled();
+    throw new Violation(reason === undefined ? what : `${what}: ${reason}`);
   }
 
   sleep(ms: number): Promise<void> {

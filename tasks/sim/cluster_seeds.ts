@@ -8,9 +8,9 @@
 /** Seeds that once failed, by scenario. CI runs them all, beside those in the scenarios' tests. */
 export const REGRESSION_SEEDS: Readonly<Record<string, readonly number[]>> = {
   bullmq: [204642247],
-  clocks: [990022],
+  clocks: [990022, 929387299],
   deploys: [3, 59, 741526394],
-  disks: [112094],
+  disks: [112094, 929387456],
   etcd: [11001070],
   lasting: [5013, 5029],
   limits: [11020071],

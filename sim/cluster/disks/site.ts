@@ -13,6 +13,8 @@ import { storedValues } from "./stored_values.ts";
 
 /** A start that fails for damage must name the file. */
 const DAMAGE = /member\.json|data\/(log|snapshot)-\d|log-\d/;
+/** A member needs less than this to write a copy that it sets aside. */
+const SET_ASIDE_MS = 1_000;
 
 /** The parts of one run, and the steps that its drills share. */
 export class Site implements Workload {
@@ -101,16 +103,31 @@ export class Site implements Workload {
     const { violation, setAside } = ledger.audit(due, served, new Set(stored.flat()));
     if (violation !== undefined) throw new Violation(violation);
     if (setAside > 0) world.count("only-in-files", setAside);
-    for (const volume of volumes) {
-      const paths = volume.filesIn("aside/");
-      for (const kind of new Set(paths.map((path) => path.split(/[/-]/)[2]))) {
-        world.report(`aside-${kind} is deleted`);
+    await this.#deleteSetAside();
+  }
+
+  /** A member may still be setting a copy aside when the cluster has settled, so this may take two rounds. */
+  async #deleteSetAside(): Promise<void> {
+    const { world, checks } = this;
+    const volumes = world.slots.map((slot) => this.machines.volumeOf(slot));
+    const deleteAll = (): void => {
+      for (const volume of volumes) {
+        const paths = volume.filesIn("aside/");
+        for (const kind of new Set(paths.map((path) => path.split(/[/-]/)[2]))) {
+          world.report(`aside-${kind} is deleted`);
+        }
+        for (const path of paths) volume.disk.lose(path);
       }
-      for (const path of paths) volume.disk.lose(path);
-    }
-    await checks.until(
-      () => checks.all.every(({ cluster }) => cluster.health.status === "healthy"),
-      "a member stays degraded after its folders under aside/ were deleted",
-    );
+    };
+    const isHealthy = (): boolean =>
+      checks.all.every(({ cluster }) => cluster.health.status === "healthy");
+    const hasFiles = (): boolean => volumes.some((volume) => volume.filesIn("aside/").length > 0);
+    const violation = "a member stays degraded after its folders under aside/ were deleted";
+    deleteAll();
+    await checks.until(() => isHealthy() || hasFiles(), violation);
+    if (isHealthy()) return;
+    await world.wait(SET_ASIDE_MS);
+    deleteAll();
+    await checks.until(isHealthy, violation);
   }
 }

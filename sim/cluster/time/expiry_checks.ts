@@ -1,6 +1,7 @@
 import type { State } from "../../../cluster/coordination/core/state.ts";
 import type { Prng } from "../../../kit/pure/prng.ts";
 import { queue } from "../../../cluster/services/messaging.ts";
+import { placementOf } from "../../../cluster/services/queues/core/records.ts";
 import { MAX_SKEW_MS } from "../../../cluster/store/core/clock_vote.ts";
 import { storeNamespace } from "../../../cluster/store/core/keys.ts";
 import { keyIn, partitionOf, PARTITIONS, type Process, replicaOf, sleep } from "../process.ts";
@@ -187,7 +188,7 @@ export class ExpiryChecks implements Workload {
 
   #ran(id: string, task: Task): void {
     const errorUntil = (toMs?: number) =>
-      this.#guarantee.errorOfLeaders(partitionOf(id), task.startedMs, toMs);
+      this.#guarantee.errorOfLeaders(partitionOf(placementOf(id)), task.startedMs, toMs);
     const excusedMs = errorUntil(this.#addedMs.get(task.serial)).behindMs + errorUntil().aheadMs;
     const errorMs = task.earliestMs - this.#clocks.trueMs;
     this.#check(task, { isWrong: true, errorMs, excusedMs }, "a delayed task ran early");
