@@ -77,6 +77,7 @@ describe("up", needs("posix", "net", "run", "read", "write", "env", "sys"), () =
     try {
       await up.writes("out", "\n");
       const { members } = JSON.parse(up.out);
+      assert(members, up.out + up.err);
       for (const [at, { name, port }] of members.entries()) {
         await up.writes("err", `${name} | --greeting on ${port}\n`);
         assertEquals(await (await fetch(`http://127.0.0.1:${port}`)).text(), `${name} ${at + 1}`);
