@@ -43,4 +43,12 @@ export const diskBugs: readonly ClusterBug[] = [
     ]),
     trips: "in no member's files",
   },
+  {
+    ...bug("aside-warning-stays", "Health names folders that the operator has deleted.", [
+      "cluster/store/server/aside_reports.ts",
+      "2 * CHECK_INTERVAL_MS",
+      "3_600_000",
+    ]),
+    trips: "stays degraded",
+  },
 ];
