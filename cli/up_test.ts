@@ -1,6 +1,8 @@
 // @ts-nocheck: test code
 import { assert, assertEquals, assertStringIncludes, assertThrows } from "@std/assert";
+import { once } from "node:events";
 import { existsSync, mkdtempSync, readFileSync, rmSync, statSync } from "node:fs";
+import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import process from "node:process";
 import { describe, it } from "node:test";
@@ -64,6 +66,22 @@ describe("up", needs("posix", "net", "run", "read", "write", "env", "sys"), () =
     process.kill(pid, "SIGKILL");
     await ended;
     assertEquals(signals, [[pid, "SIGTERM", 0], [pid, "SIGKILL", 1_000]]);
+  });
+
+  it("gives no copy a member's port as its PORT", async () => {
+    const place = { cwd: mkdtempSync(`${tmpdir()}/cli-`) };
+    const app = fileURLToPath(new URL("./testdata/app_main.ts", import.meta.url));
+    const server = createServer();
+    await once(server.listen(0, "127.0.0.1"), "listening");
+    const { port } = server.address();
+    await once(server.close(), "close");
+    try {
+      const args = ["up", app, "--members=1", `--port=${port}`, `--app-port=${port}`];
+      const { err } = await exits(1, args, place);
+      assertStringIncludes(err, `port ${port} is in use: give another --app-port`);
+    } finally {
+      rmSync(place.cwd, { recursive: true });
+    }
   });
 
   it("runs copies of a program with a PORT each and prefixed logs, and ends them", {

@@ -23,12 +23,25 @@ const START_TIMEOUT_MS = 120_000;
 /** Where the search for free values of `PORT` begins and ends. */
 const APP_PORTS = [3000, 3100] as const;
 
+interface RequestedProgram extends Omit<UserProgram, "ports"> {
+  /** The value of `--app-port`. */
+  readonly first: number | undefined;
+}
+
+interface ReservedPorts {
+  readonly ports: readonly number[];
+  release(): Promise<void>;
+}
+
 /** Runs until a signal comes. */
 export async function up(invocation: Invocation): Promise<Outcome> {
   const count = invocation.integer("members", 1, NAMES.length) ?? 3;
   const first = invocation.integer("port", 0, 65_536 - count) ?? 7946;
-  const program = await programOf(invocation, count);
-  const ports = await freePorts(first, count, "port");
+  const requested = requestedProgram(invocation, count);
+  // The members' ports stay open during the search for `PORT`, which could otherwise find them.
+  const reserved = await reservePorts(first, count, "port");
+  const program = await withPorts(requested, count).finally(reserved.release);
+  const { ports } = reserved;
   const secretAt = prepareFolder(invocation);
   const addrs = ports.map((port) => `127.0.0.1:${port}`);
   const members = new Members(addrs, secretOf(invocation), program);
@@ -57,7 +70,7 @@ export async function up(invocation: Invocation): Promise<Outcome> {
   }
 }
 
-async function programOf(invocation: Invocation, count: number): Promise<UserProgram | undefined> {
+function requestedProgram(invocation: Invocation, count: number): RequestedProgram | undefined {
   const [, file, ...args] = invocation.words;
   const first = invocation.integer("app-port", 0, 65_536 - count);
   if (file === undefined) {
@@ -65,14 +78,20 @@ async function programOf(invocation: Invocation, count: number): Promise<UserPro
     throw new Failure("usage", "--app-port needs a program: up FILE");
   }
   if (!existsSync(file)) throw new Failure("usage", `there is no file ${file}`);
-  const words = [resolve(file), ...args];
+  return { words: [resolve(file), ...args], isJson: invocation.has("json"), first };
+}
+
+async function withPorts(
+  requested: RequestedProgram | undefined,
+  count: number,
+): Promise<UserProgram | undefined> {
+  if (requested === undefined) return undefined;
+  const { first, ...program } = requested;
   for (let port = first ?? APP_PORTS[0];; port++) {
     try {
-      return {
-        words,
-        ports: await freePorts(port, count, "app-port"),
-        isJson: invocation.has("json"),
-      };
+      const { ports, release } = await reservePorts(port, count, "app-port");
+      await release();
+      return { ...program, ports };
     } catch (error) {
       if (first !== undefined || port >= APP_PORTS[1]) throw error;
     }
@@ -132,9 +151,14 @@ function announce(members: readonly Running[], secretAt: string, isJson: boolean
   ]);
 }
 
-/** Ports from the first on, or any for 0. @throws {Failure} When one is taken. */
-async function freePorts(first: number, count: number, option: string): Promise<readonly number[]> {
-  const servers = Array.from({ length: count }, () => createServer());
+/** Opens the ports from the first on, or any for 0. @throws {Failure} When one is taken. */
+async function reservePorts(first: number, count: number, option: string): Promise<ReservedPorts> {
+  const servers = Array.from({ length: count }, () => createServer((socket) => socket.destroy()));
+  const release = async (): Promise<void> => {
+    await Promise.all(
+      servers.filter((one) => one.listening).map((one) => once(one.close(), "close")),
+    );
+  };
   try {
     for (const [at, server] of servers.entries()) {
       const port = first && first + at;
@@ -146,10 +170,9 @@ async function freePorts(first: number, count: number, option: string): Promise<
         );
       });
     }
-    return servers.map((server) => (server.address() as AddressInfo).port);
-  } finally {
-    await Promise.all(
-      servers.filter((one) => one.listening).map((one) => once(one.close(), "close")),
-    );
+    return { ports: servers.map((server) => (server.address() as AddressInfo).port), release };
+  } catch (error) {
+    await release();
+    throw error;
   }
 }
