@@ -73,7 +73,10 @@ function tests(runtime: RuntimeName, all: readonly string[], { each }: { each: b
 
 /** Every file, in the batches that CI has, so that its results count. */
 function allTests(runtime: RuntimeName): Job[] {
-  const groups = Map.groupBy(testFiles(), (file) => runtime === "deno" || canDifferByRuntime(file));
+  const groups = Map.groupBy(
+    testFiles(),
+    (file) => runtime === "deno" || `${canDifferByRuntime(file)} ${alternatesRuntimes(file)}`,
+  );
   return [...groups.values()].flatMap((files) => tests(runtime, files, { each: false }));
 }
 
@@ -92,12 +95,11 @@ function threaded(runtime: RuntimeName, files: readonly string[]): Job[] {
  */
 export function ciPlan(seed: number, options: { each: boolean } = { each: false }): Plan {
   const files = testFiles();
-  const different = files.filter(canDifferByRuntime);
+  const always = files.filter((file) => canDifferByRuntime(file) && !alternatesRuntimes(file));
   const alternating = batchesOf(files.filter(alternatesRuntimes));
-  const share = (runtime: RuntimeName, quarter: number): Job[] => {
-    const omitted = new Set(alternating.filter((_, i) => (seed + i) % 4 !== quarter).flat());
-    return tests(runtime, different.filter((file) => !omitted.has(file)), options);
-  };
+  const share = (runtime: RuntimeName, quarter: number): Job[] =>
+    [...alternating.filter((_, i) => (seed + i) % 4 === quarter), always]
+      .flatMap((group) => tests(runtime, group, options));
   const last = `--release ${RELEASES.at(-1)!.name} --allow-shallow`;
   // Its commands have a timeout, which idle time alone may not meet.
   const build = task("realtime", `released build ${last}`, ONLINE);

@@ -44,6 +44,15 @@ describe("the plans", needs("read", "env"), () => {
     assertEquals(filesOn(plans[0], "node").filter((file) => onBun.includes(file)), []);
   });
 
+  it("have the same batches of tests, so that a release check can adopt CI's results", async () => {
+    const namesOf = ({ threaded: _, ...plan }: Plan) =>
+      Object.values(plan).flat().filter(({ test }) => test).map(({ name }) => name);
+    const release = new Set(namesOf(await releasePlan(1)));
+    for (const seed of [0, 1, 2, 3]) {
+      assertEquals(namesOf(ciPlan(seed)).filter((name) => !release.has(name)), []);
+    }
+  });
+
   it("run the jobs that may write dist/ one at a time", async () => {
     const writers = Object.values(await releasePlan(1)).flat()
       .filter(({ name }) => /^deno task (build|install:check|tools:check \S+)$/.test(name));
