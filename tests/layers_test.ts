@@ -4,6 +4,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { posix } from "node:path";
 import { describe, it } from "node:test";
 import { fileURLToPath } from "node:url";
+import { codeFiles, testFiles } from "../tasks/test_tiers.ts";
 import { needs } from "./_needs.ts";
 
 /**
@@ -137,6 +138,17 @@ describe("imports", () => {
     const sources = readSources();
     assert("cluster/cluster.ts" in sources);
     assertEquals(violations(sources), []);
+  });
+
+  // On Node, the package's name leads to the last build, which may be stale or absent.
+  it("of the examples' tests reach the library by path, not by name", needs("read"), () => {
+    const textOf = (file: string) => readFileSync(new URL(`../${file}`, import.meta.url), "utf8");
+    const sources = Object.fromEntries(codeFiles().map((file) => [file, textOf(file)]));
+    const loaded = testFiles().filter((file) => file.startsWith("examples/"))
+      .flatMap((file) => loadedBy(sources, file));
+    assert(loaded.includes("examples/cluster/story.ts"));
+    const byName = /^import (?!type )[\w\s{},*$]+ from "@ck\/cluster/m;
+    assertEquals([...new Set(loaded)].filter((file) => byName.test(sources[file])), []);
   });
 
   it("go through loadModule() if they are late, under the module's name", needs("read"), () => {

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { Cluster, type ClusterView } from "@ck/cluster";
+import { Cluster, type ClusterView } from "../../mod.ts";
 import { freePorts } from "../../tests/_free_ports.ts";
 import { MemberProcess } from "../../tests/_harness_members.ts";
 
