@@ -1,6 +1,7 @@
 // @ts-nocheck: test code
 import { assert, assertEquals } from "@std/assert";
 import { describe, it } from "node:test";
+import { isThreaded } from "../../../tests/support/mode.ts";
 import { assertSays, Machines } from "../../acceptance/_harness.ts";
 
 const KEYS = Array.from({ length: 30 }, (_, i) => `k${i}`);
@@ -125,7 +126,8 @@ describe("a member with persistence that closes", () => {
       const drain = ({ needsServer }) => needs.push(needsServer);
       await time.during(machines.of(name).cluster.close({ drain }));
     }
-    assertEquals(needs, [false, true]);
+    // A member with a thread has its own port, so it never needs the application's server.
+    assertEquals(needs, [false, !isThreaded()]);
   });
 });
 
