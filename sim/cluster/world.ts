@@ -180,10 +180,15 @@ export class ClusterWorld {
     this.counts[kind] = (this.counts[kind] ?? 0) + times;
   }
 
+  /** Whether a reason in health is about files that only an operator deletes. */
+  isAboutFilesSetAside(reason: string): boolean {
+    return this.disks !== undefined && reason.includes("has set aside");
+  }
+
   /** Why the cluster or a workload has not converged. */
   unsettled(): string | undefined {
     const isExpected = (reason: string) =>
-      (this.disks !== undefined && reason.includes("has set aside")) ||
+      this.isAboutFilesSetAside(reason) ||
       this.workloads.some(({ expectedReasons }) => expectedReasons?.test(reason));
     return unsettled([...this.living.values()], isExpected) ??
       this.workloads.map((one) => one.unsettled?.()).find((violation) => violation !== undefined);

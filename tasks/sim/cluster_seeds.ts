@@ -23,4 +23,5 @@ export const REGRESSION_SEEDS: Readonly<Record<string, readonly number[]>> = {
   rollback: [149, 215, 241, 413767, 414633, 1018980698],
   store: [9906097],
   threads: [41, 9112098, 382448681],
+  zones: [929389669],
 };

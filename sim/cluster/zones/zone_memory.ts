@@ -160,8 +160,9 @@ export class ZoneMemory implements Workload {
   /** A cluster without a limit settles only with each partition in all zones. */
   async #awaitThreeZones(when: string): Promise<void> {
     const checks = this.#checks;
-    const isHealthy = ({ cluster }: Process) => cluster.health.status === "healthy";
-    for (let waitedMs = 0; !checks.all.every(isHealthy); waitedMs += 1_000) {
+    const reportsNoLimit = ({ cluster }: Process) =>
+      cluster.health.reasons.every((reason) => this.#world.isAboutFilesSetAside(reason));
+    for (let waitedMs = 0; !checks.all.every(reportsNoLimit); waitedMs += 1_000) {
       if (waitedMs > 4 * QUIET_MS) throw new Violation(`no return to three zones ${when}`);
       await checks.sleep(1_000);
     }
