@@ -51,6 +51,26 @@ describe("restored disks", () => {
     assertEquals(await countsOf([a, b, c]), [60, 60, 60]);
   });
 
+  it("of a follower rejoin before an eviction, if they lack entries that it acknowledged", async () => {
+    const { world, disks, join, members: [a, b] } = await started();
+    const restore = disks.get("c").snapshot();
+    for (const i of range(20)) await a.setting("n").set(i);
+    await world.advance(1_000);
+    world.crash("c");
+    restore();
+    const lines = [];
+    const log = (text) => lines.push(text);
+    const c = await join("c", { logger: { debug() {}, info() {}, warn: log, error: log } });
+    await world.advance(15_000);
+    assertEquals(lines.filter((line) => line.endsWith("is rejoining")), [
+      "this member's directory may have been restored: its Raft log lacks entries and is rejoining",
+    ]);
+    await a.setting("n").set("later");
+    await world.advance(1_000);
+    assertEquals([c.health.reasons, c.settings], [[], a.settings]);
+    assertEquals(await countsOf([a, b, c]), [30, 30, 30]);
+  });
+
   it("keep a write whose commit only their member knew, also if it leads again", async () => {
     const { world, disks, join } = withDisks();
     for (const name of ["x", "y", "z"]) await join(name, { weight: 0 });

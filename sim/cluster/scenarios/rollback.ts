@@ -82,7 +82,8 @@ export const scenario: Scenario = {
     },
     {
       name: "stale-raft-log-kept",
-      what: "A member keeps a restored Raft log that conflicts with the cluster's.",
+      what: "A follower keeps a restored Raft log that lacks entries, until it is evicted.",
+      trips: "stays behind",
       patches: [{
         file: "cluster/coordination/raft/raft_strategy.ts",
         search: "if (!this.holdsLease) return;",

@@ -6,17 +6,21 @@ import { Losses } from "../losses.ts";
 import { partitionOf, type Process, replicaOf, sleep, TIMES } from "../process.ts";
 import type { Workload } from "../scenario.ts";
 import type { ClusterWorld } from "../world.ts";
+import { rewindFollower } from "./rewound_follower.ts";
 
 /** Volume snapshots of one backup are taken within this time. */
 const BACKUP_MS = 1_500;
 /** The share of seeds in which a leader loses only its last write. */
 const LAST_WRITE_CHANCE = 0.1;
+/** The share of seeds that end with a rewound follower. */
+const FOLLOWER_CHANCE = 0.25;
 
 /**
  * Restores one disk, or all disks to different times. Replicas must converge and keep all later
  * acknowledged writes, and earlier ones too if the other disks are intact.
  */
 export class Rollback implements Workload {
+  readonly finishMs = 180_000;
   readonly #world: ClusterWorld;
   readonly #losses: Losses;
   readonly #acknowledged = new Set<string>();
@@ -68,6 +72,15 @@ export class Rollback implements Workload {
 
   async finish(): Promise<string | undefined> {
     this.#isOver = true;
+    const violation = await this.#checkReplicas();
+    const world = this.#world;
+    if (violation !== undefined || world.streams.named("follower")() >= FOLLOWER_CHANCE) {
+      return violation;
+    }
+    return await rewindFollower(world) ? await this.#checkReplicas() : undefined;
+  }
+
+  async #checkReplicas(): Promise<string | undefined> {
     const processes = [...this.#world.living.values()];
     await sleep(processes[0]!, 2 * TIMES.leaseMs);
     const found = new Map(await Array.fromAsync(processes[0]!.cluster.store("s").list()));
