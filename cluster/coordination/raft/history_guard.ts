@@ -24,11 +24,17 @@ export interface HistoryGuardOptions extends Pick<StrategyOptions, "clock" | "lo
 
 const RUNBOOK = 'see "A damaged directory" in the runbook';
 
+/** A group that was closed because larger ones contradict it. */
+interface Suspension {
+  readonly group: RaftGroup;
+  /** The incarnation of each peer whose history wins, by name. It is never empty. */
+  readonly peers: Map<string, number>;
+}
+
 /** Keeps a member that has resumed from an older disk from displacing the others. */
 export class HistoryGuard {
   readonly #options: HistoryGuardOptions;
-  /** The group that was closed because a larger one contradicts it, with cause and remedy. */
-  #suspended: { readonly group: RaftGroup; readonly why: string } | undefined;
+  #suspended: Suspension | undefined;
   /** When a hello first found each group halted. */
   readonly #contradictedMs = new WeakMap<RaftGroup, number>();
 
@@ -40,14 +46,22 @@ export class HistoryGuard {
   get waiting(): string | undefined {
     const { group } = this.#options.identity;
     if (group === undefined) return undefined;
-    if (this.#suspended?.group === group) return this.#suspended.why;
+    if (this.#suspended?.group === group) return causeOf(this.#suspended);
     return group.isContradicted
       ? `a leader contradicts this member's Raft log, so one of their directories is an older copy: start the other members, or ${RUNBOOK}`
       : undefined;
   }
 
   /** Takes a peer's hello. @returns Why its claims must be ignored, if they must. */
-  observe({ name, incarnation, cluster: other }: Hello): string | undefined {
+  observe(hello: Hello): string | undefined {
+    const why = this.#compare(hello);
+    // A new incarnation no longer has the log that won.
+    const known = this.#suspended?.peers.get(hello.name);
+    if (known !== undefined && hello.incarnation > known) this.#stopWaitingFor(hello.name);
+    return why;
+  }
+
+  #compare({ name, incarnation, cluster: other }: Hello): string | undefined {
     const { identity, transition } = this.#options;
     const { group, member } = identity;
     const own = identity.summary(false);
@@ -66,10 +80,11 @@ export class HistoryGuard {
       (other.history?.version ?? Infinity) < group.state.version;
     if (fork?.wins || isSameSide) {
       if (group.isContradicted) transition(() => identity.reopen(group));
+      if (fork?.wins) this.#stopWaitingFor(name);
     } else if (other.hasLeader && (fork !== undefined || group.isContradicted) && !isUndecided) {
       transition(() => this.#giveIn(group, fork));
     } else if (fork?.hasForgotten && own!.voters.length < other.voters.length) {
-      this.#suspend(group, name);
+      this.#suspend(group, name, incarnation);
     } else if (this.#hasWaitedInVain(group)) transition(() => identity.reopen(group));
     if (fork === undefined) return undefined;
     return `${fork.hasForgotten ? "this member" : name} has continued from an older copy of a ` +
@@ -95,15 +110,31 @@ export class HistoryGuard {
   }
 
   /** Its Raft messages would also keep the others from electing their leader. */
-  #suspend(group: RaftGroup, peer: string): void {
-    if (this.#suspended?.group === group) return;
+  #suspend(group: RaftGroup, peer: string, incarnation: number): void {
+    if (this.#suspended?.group === group) return void this.#suspended.peers.set(peer, incarnation);
     const { dropSession, logger, fail } = this.#options;
-    const why =
-      `this member's directory is older than that of ${peer}, so it serves nothing until ` +
-      `the others have a majority: start them, or ${RUNBOOK}`;
-    this.#suspended = { group, why };
-    logger.error(why);
+    this.#suspended = { group, peers: new Map([[peer, incarnation]]) };
+    logger.error(causeOf(this.#suspended));
     dropSession();
     group.close().catch(fail);
   }
+
+  /**
+   * The two sides judge from hellos of different moments, so the peer may have given in to this one
+   * meanwhile. Nobody is then left to elect the leader that this member waits for.
+   */
+  #stopWaitingFor(peer: string): void {
+    const { identity, transition } = this.#options;
+    const suspended = this.#suspended;
+    if (suspended?.group !== identity.group || !suspended?.peers.has(peer)) return;
+    // The last peer stays listed, so that its next hello repeats a transition that was skipped.
+    if (suspended.peers.size > 1) suspended.peers.delete(peer);
+    else transition(() => identity.reopen(suspended.group));
+  }
+}
+
+function causeOf({ peers }: Suspension): string {
+  const [peer] = peers.keys();
+  return `this member's directory is older than that of ${peer}, so it serves nothing until ` +
+    `the others have a majority: start them, or ${RUNBOOK}`;
 }

@@ -14,7 +14,7 @@ const summary = (voters, version, { gaps = [], term = 5, hasLeader = false } = {
 const INTACT = summary("abc", 50);
 const older = (voters, more) => summary(voters, 1_005, { gaps: [[10, 1_000]], term: 9, ...more });
 
-/** The guard of "b". `see` returns what a hello of "a" makes it do. */
+/** The guard of "b". `see` returns what a hello, by default of "a", makes it do. */
 function guarding(own, isContradicted) {
   const acts = [], clock = { nowMs: 0, now: () => clock.nowMs };
   const act = (what) => Promise.resolve(void acts.push(what));
@@ -30,7 +30,10 @@ function guarding(own, isContradicted) {
     ...{ clock, timing: timingOf(1_000), logger: { error() {} }, dropSession() {} },
     transition: (change) => change(),
   });
-  const see = (cluster) => (guard.observe({ name: "a", incarnation: 1, cluster }), acts.splice(0));
+  const see = (cluster, name = "a", incarnation = 1) => {
+    guard.observe({ name, incarnation, cluster });
+    return acts.splice(0);
+  };
   return { guard, see, clock };
 }
 
@@ -65,6 +68,26 @@ describe("a member that has continued from an older copy", () => {
     assertEquals([guard.waiting, see(INTACT), see(INTACT)], [undefined, ["suspends"], []]);
     assertMatch(guard.waiting, /older than that of a/);
     assertEquals(see({ ...INTACT, hasLeader: true }), ["gives up all"]);
+  });
+
+  it("resumes once all peers that it waits for have given up their logs", () => {
+    const { guard, see } = guarding(older("b"), false);
+    assertEquals([see(INTACT), see(INTACT, "c")], [["suspends"], []]);
+    assertEquals([see(undefined, "d", 2), see(undefined, "a", 2)], [[], []]);
+    assertMatch(guard.waiting, /older than that of c/);
+    assertEquals([see(undefined, "c", 2), see(undefined, "c", 2)], [["reopens"], ["reopens"]]);
+  });
+
+  it("stays suspended while a peer replays its log, or has rejoined the winning side", () => {
+    const { see } = guarding(older("b"), false);
+    assertEquals(see(INTACT), ["suspends"]);
+    assertEquals([see(undefined), see(summary("abc", 5)), see(INTACT, "a", 2)], [[], [], []]);
+    assertEquals(see(undefined, "a", 3), ["reopens"]);
+  });
+
+  it("resumes if the peer's side can no longer form a majority without it", () => {
+    const { see } = guarding(older("b"), false);
+    assertEquals([see(INTACT), see(summary("ab", 51))], [["suspends"], ["reopens"]]);
   });
 
   it("keeps serving beside one member of a group that is no larger", () => {
