@@ -46,6 +46,8 @@ describe("a member whose Raft log a leader contradicts", () => {
       ["a follower of the former leader", summary("abc", 50, { hasLeader: true }), ["reopens"]],
       ["an older majority without a leader", older("abc"), []],
       ["an older majority", older("abc", leading), ["gives up its log"]],
+      ["as many voters with an earlier state", summary("abc", 40, leading), ["gives up its log"]],
+      ["fewer voters with the same state", summary("a", 50, leading), ["gives up its log"]],
       ["a majority that shows no gap", summary("abc", 60, leading), ["gives up its log"]],
     ]
   ) {
@@ -87,7 +89,8 @@ describe("a member that has continued from an older copy", () => {
 
   it("resumes if the peer's side can no longer form a majority without it", () => {
     const { see } = guarding(older("b"), false);
-    assertEquals([see(INTACT), see(summary("ab", 51))], [["suspends"], ["reopens"]]);
+    const shrunk = summary("ab", 51);
+    assertEquals([see(INTACT), see(shrunk, "c"), see(shrunk)], [["suspends"], [], ["reopens"]]);
   });
 
   it("keeps serving beside one member of a group that is no larger", () => {
