@@ -34,7 +34,7 @@ function guarding(own, isContradicted) {
     guard.observe({ name, incarnation, cluster });
     return acts.splice(0);
   };
-  return { guard, see, clock };
+  return { guard, see, clock, group };
 }
 
 describe("a member whose Raft log a leader contradicts", () => {
@@ -91,6 +91,12 @@ describe("a member that has continued from an older copy", () => {
     const { see } = guarding(older("b"), false);
     const shrunk = summary("ab", 51);
     assertEquals([see(INTACT), see(shrunk, "c"), see(shrunk)], [["suspends"], [], ["reopens"]]);
+  });
+
+  it("compares nothing while it replays its log", () => {
+    const { see, group } = guarding(older("b"), false);
+    group.isReplaying = true;
+    assertEquals(see(INTACT), []);
   });
 
   it("keeps serving beside one member of a group that is no larger", () => {
