@@ -237,14 +237,21 @@ async function jobsOf(queue) {
 
 describe("BullMQ on a member and on Redis", { skip }, () => {
   const { now } = Date;
-  let redis, cluster, connection;
+  const startMs = Math.floor(now() / 7_000) * 7_000;
+  let redis, cluster, connection, nowMs = startMs;
 
   before(async () => {
     ({ redis, connection } = await startRedis());
     cluster = await Cluster.join({ listen: "127.0.0.1:0", logger: false });
+    // One clock serves all tests. The member would take a leap forward for a suspend, and lead again
+    // without its last check for stalled jobs.
+    Date.now = () => nowMs;
   }, SLOW);
 
-  after(() => Promise.all([cluster?.close(), redis?.end()]), SLOW);
+  after(() => {
+    Date.now = now;
+    return Promise.all([cluster?.close(), redis?.end()]);
+  }, SLOW);
 
   it("are compared with every option in BullMQ's types", () => assertEquals(unknownOptions(), []));
 
@@ -260,8 +267,8 @@ describe("BullMQ on a member and on Redis", { skip }, () => {
       const lines = events.map(([, fields]) => fields.join(" "));
       return lines.some((line) => line.startsWith("event removed")) ? lines.sort() : lines;
     };
-    let nowMs = Math.floor(now() / 7_000) * 7_000, known = [[], []];
-    Date.now = () => nowMs;
+    let known = [[], []];
+    nowMs = startMs;
     try {
       for (let step = 0; step < steps; step++, nowMs += 10) {
         const [description, operate] = operationAt(step, known);
@@ -279,7 +286,6 @@ describe("BullMQ on a member and on Redis", { skip }, () => {
         known = expected.jobs;
       }
     } finally {
-      Date.now = now;
       const all = sides.flatMap(({ flows, queues, workers }) => [flows, ...queues, ...workers]);
       await Promise.all(all.map((one) => one.close()));
     }
