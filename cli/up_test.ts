@@ -1,12 +1,11 @@
 // @ts-nocheck: test code
 import { assert, assertEquals, assertStringIncludes, assertThrows } from "@std/assert";
-import { once } from "node:events";
 import { existsSync, mkdtempSync, readFileSync, rmSync, statSync } from "node:fs";
-import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import process from "node:process";
 import { describe, it } from "node:test";
 import { fileURLToPath } from "node:url";
+import { freePorts } from "../tests/_free_ports.ts";
 import { needs } from "../tests/_needs.ts";
 import { VirtualClock } from "../tests/support/virtual_clock.ts";
 import { exits, startCommand } from "./_harness.ts";
@@ -71,10 +70,7 @@ describe("up", needs("posix", "net", "run", "read", "write", "env", "sys"), () =
   it("gives no copy a member's port as its PORT", async () => {
     const place = { cwd: mkdtempSync(`${tmpdir()}/cli-`) };
     const app = fileURLToPath(new URL("./testdata/app_main.ts", import.meta.url));
-    const server = createServer();
-    await once(server.listen(0, "127.0.0.1"), "listening");
-    const { port } = server.address();
-    await once(server.close(), "close");
+    const [port] = await freePorts(1);
     try {
       const args = ["up", app, "--members=1", `--port=${port}`, `--app-port=${port}`];
       const { err } = await exits(1, args, place);
