@@ -1,5 +1,5 @@
 import { execFileSync } from "node:child_process";
-import { existsSync, readFileSync } from "node:fs";
+import { existsSync, readFileSync, realpathSync } from "node:fs";
 import { pathToFileURL } from "node:url";
 import type { Command } from "../../cli/grammar.ts";
 import { exportedSurface, type Surface } from "./surface.ts";
@@ -11,7 +11,8 @@ interface Manifest {
 
 /** Reads the exports, CLI commands, flags and tasks of a checkout. `folder` ends with a slash. */
 export async function readSurface(folder: string): Promise<Surface> {
-  const root = pathToFileURL(folder);
+  // `deno doc` names files by their real paths.
+  const root = pathToFileURL(`${realpathSync(folder)}/`);
   const { exports, tasks }: Manifest = JSON.parse(readFileSync(`${folder}deno.json`, "utf8"));
   const { nodes } = JSON.parse(
     execFileSync(Deno.execPath(), ["doc", "--json", ...Object.values(exports)], {

@@ -18,10 +18,19 @@ export const RELEASES: readonly Release[] = [
   { name: "0.5.0", commit: "6f430764b4362729aeee89ffb87dab903af44609", protocol: 5 },
   { name: "0.6.0", commit: "e42f7a81df68a6f37840b2cf68905acc43b1f6cc", protocol: 6 },
   { name: "0.7.0", commit: "24505871ce10c84a5dbd7218494da58414020ad9", protocol: 7 },
+  { name: "0.8.0", commit: "1440c3d7d96dc157216af440c9d15ccf58b0e983", protocol: 8 },
 ];
 
 /** The fixtures in `stored/`, each with the lowest protocol that can write it. */
-const FIXTURES = { raft: 0, cluster: 1, messaging: 2, coordination: 2, persisted: 3, bullmq: 5 };
+const FIXTURES = {
+  raft: 0,
+  cluster: 1,
+  messaging: 2,
+  coordination: 2,
+  persisted: 3,
+  bullmq: 5,
+  aside: 8,
+};
 /** The kinds of rolling upgrade, each with the lowest protocol that it can start from. */
 const UPGRADES = { modules: 0, memory: 1, directories: 1, rollback: 1, postgres: 2 };
 
