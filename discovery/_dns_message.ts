@@ -12,6 +12,8 @@ export interface DnsResponse {
   /** 0 for success, 3 if the name does not exist. */
   readonly rcode: number;
   readonly addresses: readonly string[];
+  /** Whether the server left records out, as they did not fit a datagram. */
+  readonly isTruncated: boolean;
 }
 
 /** Encodes a recursive query for the A or AAAA records of a valid, absolute name. */
@@ -47,5 +49,5 @@ export function decodeResponse(bytes: Uint8Array, query: Uint8Array): DnsRespons
         : Array.from({ length: 8 }, (_, i) => u16(start + 2 * i).toString(16)).join(":"),
     );
   }
-  return { rcode: bytes[3]! & 0xf, addresses };
+  return { rcode: bytes[3]! & 0xf, addresses, isTruncated: (bytes[2]! & 2) !== 0 };
 }

@@ -15,6 +15,8 @@ export interface AddressesOptions {
   readonly resolver: DnsResolver;
   readonly family: 4 | 6 | undefined;
   readonly signal: AbortSignal | undefined;
+  /** Whether search domains must not apply. */
+  readonly isAbsolute: boolean;
 }
 
 /**
@@ -84,15 +86,15 @@ function areOwn(addresses: readonly string[]): boolean | undefined {
  */
 export async function addressesOf(
   host: string,
-  { resolver, family, signal }: AddressesOptions,
+  { resolver, family, signal, isAbsolute }: AddressesOptions,
 ): Promise<readonly string[]> {
   const ip = parseIp(host);
   if (ip !== undefined) return family === undefined || ip.family === family ? [ip.text] : [];
   const enough = new AbortController();
   const until = AbortSignal.any([enough.signal, ...(signal === undefined ? [] : [signal])]);
-  const options = { signal: until };
   const timers: ReturnType<typeof timeout>[] = [];
   const local = isLocalhost(host) && resolver.lookup !== undefined;
+  const options = { signal: until, ...isAbsolute && !local && { isAbsolute } };
   const prefersLookup = resolver.prefersLookup === true && !local;
   let needsSecond = true;
   const runQuery = async (query: Promise<readonly string[]>, mayHidePeers = false) => {

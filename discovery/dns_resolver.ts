@@ -9,13 +9,21 @@ import { assertRange } from "../kit/pure/arguments.ts";
 import { loadModule } from "../kit/load_module.ts";
 import { warnIgnored } from "../kit/ignored_options.ts";
 import { isGranted } from "../kit/environment.ts";
-import { readResolvConf, searchList } from "./_resolv_conf.ts";
-import { UdpResolver } from "./_udp_resolver.ts";
+import { isInHostsFile, readResolvConf, searchList } from "./_resolv_conf.ts";
+import { firstWithRecords } from "./_search.ts";
+import { StubResolver } from "./_stub_resolver.ts";
 
 /** Options of one query. */
 export interface ResolveOptions {
   /** Aborts the query. */
   readonly signal?: AbortSignal;
+  /**
+   * Whether the name is complete although it has no final dot, as the target of an SRV record is.
+   * Search domains then do not apply.
+   *
+   * @default {false}
+   */
+  readonly isAbsolute?: boolean;
 }
 
 /** One SRV record (RFC 2782). */
@@ -110,14 +118,13 @@ export function systemResolver(options: SystemResolverOptions = {}): DnsResolver
   // to seconds.
   const attemptMs = Math.ceil(timeoutMs / 3);
 
-  async function search<T>(
+  async function cancelling<T>(
     resolver: { cancel(): void },
-    names: readonly string[],
-    runQuery: (name: string) => Promise<T>,
+    run: () => Promise<T>,
     signal: AbortSignal | undefined,
   ): Promise<T> {
     signal?.throwIfAborted();
-    const result = firstKnown(names, runQuery);
+    const result = run();
     try {
       return await bounded(result, signal);
     } catch (error) {
@@ -127,18 +134,32 @@ export function systemResolver(options: SystemResolverOptions = {}): DnsResolver
     }
   }
 
-  async function query<T>(
+  /** The names to query in order, and the system's servers if it tells them. */
+  async function searchOf(
     name: string,
-    runQuery: (resolver: Resolver, name: string) => Promise<T>,
-    { signal }: ResolveOptions = {},
-  ): Promise<T> {
-    signal?.throwIfAborted();
+    { isAbsolute }: ResolveOptions,
+  ): Promise<{ readonly names: readonly string[]; readonly systemServers: readonly string[] }> {
+    const given = isAbsolute ? withFinalDot(name) : name;
+    const conf = followsSystem ? await readResolvConf() : undefined;
+    if (conf === undefined) return { names: [given], systemServers: [] };
+    const names = searchList(given, conf);
+    // Deno's resolver applies the search domains itself, unless a name has a final dot.
+    const isSearched = isDeno && conf.servers.length > 0;
+    return { names: isSearched ? names.map(withFinalDot) : names, systemServers: conf.servers };
+  }
+
+  async function runtimeResolver(): Promise<Resolver> {
     const { Resolver } = await loadModule("node:dns/promises", () => import("node:dns/promises"));
-    // Only Deno's resolver uses the search domains itself.
-    const names = followsSystem && !isDeno ? searchList(name, await readResolvConf()) : [name];
     const resolver = new Resolver({ timeout: attemptMs, tries: 2 });
     if (servers !== undefined) resolver.setServers([...servers]);
-    return await search(resolver, names, (full) => runQuery(resolver, full), signal);
+    return resolver;
+  }
+
+  async function services(name: string, given: ResolveOptions = {}): Promise<readonly SrvRecord[]> {
+    const { names } = await searchOf(name, given);
+    const resolver = await runtimeResolver();
+    const search = () => firstWithRecords(names, (full) => resolver.resolveSrv(full));
+    return await cancelling(resolver, search, given.signal);
   }
 
   async function addresses(
@@ -146,49 +167,38 @@ export function systemResolver(options: SystemResolverOptions = {}): DnsResolver
     family: 4 | 6,
     given: ResolveOptions = {},
   ): Promise<readonly string[]> {
-    const conf = followsSystem && isDeno && isGranted({ name: "net" })
-      ? await readResolvConf()
-      : undefined;
-    if (conf === undefined || conf.servers.length === 0) {
-      return await query(name, (resolver, full) => resolver[`resolve${family}`](full), given);
-    }
-    const resolver = new UdpResolver(conf.servers, attemptMs);
-    const names = searchList(name, conf);
-    return await search(resolver, names, (full) => resolver.resolve(full, family), given.signal);
+    const { names, systemServers } = await searchOf(name, given);
+    const resolver = isDeno && systemServers.length > 0 && isGranted({ name: "net" })
+      ? new StubResolver(systemServers, attemptMs)
+      : await runtimeResolver();
+    const queryOf = (family: 4 | 6) => (full: string) =>
+      resolver instanceof StubResolver
+        ? resolver.resolve(full, family)
+        : resolver[`resolve${family}`](full);
+    const search = () => firstWithRecords(names, queryOf(family), queryOf(family === 4 ? 6 : 4));
+    return await cancelling(resolver, search, given.signal);
   }
 
   const dnsOnly: DnsResolver = {
     resolve4: (name, given) => addresses(name, 4, given),
     resolve6: (name, given) => addresses(name, 6, given),
-    resolveSrv: (name, given) => query(name, (resolver, full) => resolver.resolveSrv(full), given),
+    resolveSrv: services,
   };
   if (options.lookup === false) return dnsOnly;
   return {
     ...dnsOnly,
     prefersLookup: followsSystem,
-    async lookup(name, { signal } = {}) {
+    async lookup(name, { signal, isAbsolute } = {}) {
       signal?.throwIfAborted();
-      return await bounded(sharedLookup(name), signal);
+      // With a final dot, glibc would miss the name in the hosts file.
+      const needsDot = isAbsolute && !await isInHostsFile(name);
+      return await bounded(sharedLookup(needsDot ? withFinalDot(name) : name), signal);
     },
   };
 }
 
-/**
- * Queries names in order until one exists. Any other failure ends the search, or an outage of the
- * local domain, or its lack of one family, would lead to a public name.
- */
-async function firstKnown<T>(
-  names: readonly string[],
-  query: (name: string) => Promise<T>,
-): Promise<T> {
-  for (const name of names.slice(0, -1)) {
-    try {
-      return await query(name);
-    } catch (error) {
-      if (Object(error).code !== "ENOTFOUND") throw error;
-    }
-  }
-  return await query(names.at(-1)!);
+function withFinalDot(name: string): string {
+  return name.endsWith(".") ? name : `${name}.`;
 }
 
 const runningLookups = /* @__PURE__ */ new Map<string, Promise<readonly string[]>>();

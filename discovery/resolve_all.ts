@@ -30,14 +30,20 @@ export interface ResolveAllOptions extends DiscoverOptions {
   readonly family?: 4 | 6;
   /** Resolves host names. The default is {@link systemResolver}. */
   readonly resolver?: DnsResolver;
+  /**
+   * Whether the host names are complete, so that search domains do not apply.
+   *
+   * @default {false}
+   */
+  readonly isAbsolute?: boolean;
 }
 
 async function resolveOne(text: unknown, options: ResolveAllOptions): Promise<readonly string[]> {
-  const { defaultPort, resolver = systemResolver(), family, signal } = options;
+  const { defaultPort, resolver = systemResolver(), family, signal, isAbsolute = false } = options;
   const hasDefaultPort = defaultPort !== undefined;
   const read = { action: "resolve an address", subject: "it", hasDefaultPort };
   const { host, port = defaultPort! } = readAddress(text, read);
-  const addresses = await addressesOf(host, { resolver, family, signal });
+  const addresses = await addressesOf(host, { resolver, family, signal, isAbsolute });
   return addresses.map((address) => hostPort(address, port));
 }
 

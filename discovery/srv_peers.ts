@@ -27,8 +27,8 @@ export interface SrvPeersOptions {
 
 /**
  * Discovers a peer for each address of each SRV target of a name (RFC 2782), at the record's port.
- * Targets are sorted by priority, then by descending weight. A target that does not resolve is
- * skipped.
+ * Targets are sorted by priority, then by descending weight. Search domains do not apply to a
+ * target, and one that does not resolve is skipped.
  *
  * @throws {TypeError} When an option is missing, unknown or of the wrong type.
  * @throws {RangeError} When `name` is not a DNS name, or `family` is out of range.
@@ -72,7 +72,7 @@ export function srvPeers(options: SrvPeersOptions): Discovery {
         // RFC 2782: the target "." means that the service is decidedly not offered.
         .filter((record) => record.name !== "" && record.name !== "." && isPort(record.port))
         .map((record) => hostPort(record.name.replace(/\.$/, ""), record.port));
-      return await resolveAll(targets, { ...rest, ...given, resolver });
+      return await resolveAll(targets, { ...rest, ...given, resolver, isAbsolute: true });
     },
   });
 }

@@ -12,9 +12,11 @@ import { seeded } from "../kit/pure/_harness_seeded.ts";
 import { parseIp } from "../kit/pure/ip.ts";
 import { decodeResponse, encodeQuery } from "./_dns_message.ts";
 import { parseResolvConf, searchList } from "./_resolv_conf.ts";
+import { firstWithRecords } from "./_search.ts";
 import { resolveAll } from "./resolve_all.ts";
 
 describe("searchList()", () => {
+  const [DEEP, LONG] = [15, 125].map((dots) => `${"x.".repeat(dots)}x`);
   const resolvConf =
     "# search no\ndomain old\nsearch a.local b.local. . # c\noptions ndots:2 rotate";
   const cases = [
@@ -25,6 +27,9 @@ describe("searchList()", () => {
     ["x", { resolvConf: "search a\r\n" }, "x.a x"],
     ["x.y", { resolvConf: "search a" }, "x.y x.y.a"],
     ["x", { resolvConf: "" }, "x"],
+    ["x", { resolvConf: "search a\noptions ndots:0" }, "x x.a"],
+    [DEEP, { resolvConf: "search a\noptions ndots:99" }, `${DEEP} ${DEEP}.a`],
+    [LONG, { resolvConf: "search ab a" }, `${LONG} ${LONG}.a`],
   ];
   it("orders names as resolv.conf says", () => {
     for (const [name, { resolvConf, localDomain, resOptions }, list] of cases) {
@@ -32,6 +37,43 @@ describe("searchList()", () => {
       assertEquals(searchList(name, conf).join(" "), list);
     }
   });
+});
+
+describe("firstWithRecords()", () => {
+  /** Each name is the outcome of its query, and after a slash that of the other family's. */
+  const outcomeOf = (names) => {
+    const queryOf = (family) => (name) => {
+      const code = name.split("/").at(family);
+      return code.startsWith("E") ? Promise.reject({ code }) : Promise.resolve([code]);
+    };
+    return firstWithRecords(names.split(" "), queryOf(0), queryOf(-1))
+      .then(String, ({ code }) => code);
+  };
+  const cases = {
+    "passes every response without records": [
+      ["ENOTFOUND ENODATA ESERVFAIL EREFUSED ENOTIMP a b", "a"],
+      ["ENODATA/ESERVFAIL a", "a"],
+      ["ENOTFOUND/ETIMEOUT a", "a"],
+    ],
+    "ends at a server that does not respond": [
+      ["ETIMEOUT a", "ETIMEOUT"],
+      ["ESERVFAIL/ETIMEOUT a", "ESERVFAIL"],
+    ],
+    "ends at a name that has the other family": [
+      ["ENODATA/b a", "ENODATA"],
+      ["ESERVFAIL/b a", "ESERVFAIL"],
+    ],
+    "reports an outage before an empty name, and that before a missing one": [
+      ["ENODATA ESERVFAIL ENOTFOUND", "ESERVFAIL"],
+      ["ESERVFAIL ENODATA/b", "ESERVFAIL"],
+      ["ENOTFOUND ENODATA ENOTFOUND/b", "ENODATA"],
+    ],
+  };
+  for (const [behaviour, list] of Object.entries(cases)) {
+    it(behaviour, async () => {
+      for (const [names, outcome] of list) assertEquals(await outcomeOf(names), outcome, names);
+    });
+  }
 });
 
 it("parseResolvConf() lists the name servers that are addresses", () => {
@@ -58,7 +100,9 @@ describe("decodeResponse()", () => {
     assertEquals(decodeResponse(response, query), {
       rcode: 0,
       addresses: ["192.0.2.1", "192.0.2.2"],
+      isTruncated: false,
     });
+    assert(decodeResponse(response.with(2, 0x83), query).isTruncated);
     assertEquals(decodeResponse(response.subarray(0, -1), query).addresses, ["192.0.2.1"]);
   });
 
@@ -110,20 +154,21 @@ const skip = needs("linux", "net", "run", "read", "write", "env", "sys").skip ||
   (spawnSync("unshare", [...flags(), "ip", "link", "set", "lo", "up"]).status !== 0 &&
     "needs unshare and ip");
 
-it("names in a pod mean what they mean to other programs", { skip, timeout: 60_000 }, async () => {
+/** Runs a program of `testdata/` in a network of its own, and returns the JSON that it prints. */
+async function inPod(program, domains, hosts) {
   const folder = mkdtempSync(`${tmpdir()}/names-`);
   using _ = { [Symbol.dispose]: () => rmSync(folder, { recursive: true }) };
   writeFileSync(
     `${folder}/resolv.conf`,
-    "nameserver 127.0.0.1\nsearch ns.pods.test pods.test\noptions ndots:5\n",
+    `nameserver 127.0.0.1\nsearch ${domains}\noptions ndots:5\n`,
   );
   writeFileSync(
     `${folder}/hosts`,
-    "127.0.0.1 localhost\n192.0.2.7 pinned.dev\n192.0.2.1 own own.dev container\n",
+    `127.0.0.1 localhost\n${hosts}\n`,
   );
   const setup = `ip link set lo up && ip address add 192.0.2.1/32 dev lo &&
     mount --bind "$0/resolv.conf" /etc/resolv.conf && mount --bind "$0/hosts" /etc/hosts && exec "$@"`;
-  const main = fileURLToPath(new URL("./testdata/pod_main.ts", import.meta.url));
+  const main = fileURLToPath(new URL(`./testdata/${program}`, import.meta.url));
   await using pod = new Program([
     "unshare",
     ...flags(),
@@ -135,7 +180,12 @@ it("names in a pod mean what they mean to other programs", { skip, timeout: 60_0
     main,
   ]);
   assertEquals((await pod.endWithin(50_000)).code, 0, pod.err);
-  assertEquals(JSON.parse(pod.out), {
+  return JSON.parse(pod.out);
+}
+
+it("names in a pod mean what they mean to other programs", { skip, timeout: 60_000 }, async () => {
+  const hosts = "192.0.2.7 pinned.dev\n192.0.2.1 own own.dev container";
+  assertEquals(await inPod("pod_main.ts", "ns.pods.test pods.test", hosts), {
     short: "192.0.2.11:1",
     absolute: "192.0.2.99:1 [2001:db8::99]:1",
     pinned: "192.0.2.7:1",
@@ -145,5 +195,33 @@ it("names in a pod mean what they mean to other programs", { skip, timeout: 60_0
     srv: "192.0.2.11:7",
     servers: "192.0.2.99:1 [2001:db8::99]:1",
     dnsOnly: "192.0.2.98:1",
+  });
+});
+
+it("a search passes domains without records, and leaves SRV targets alone", {
+  skip,
+  timeout: 60_000,
+}, async () => {
+  const domains = "empty.test failing.test refusing.test pods.test";
+  const hosts = "192.0.2.7 Pinned.test # gone.test\n192.0.2.1 own";
+  assertEquals(await inPod("search_main.ts", domains, hosts), {
+    srvInDomain: "192.0.2.11:7",
+    srvAsGiven: "192.0.2.11:7",
+    srvWithManyDots: "192.0.2.11:7",
+    targets: "127.0.0.1:4 192.0.2.11:1 192.0.2.7:3",
+    targetsByDns: "192.0.2.11",
+    searchedTargets: [],
+    own: "192.0.2.1:1 192.0.2.2:1",
+    seed: "192.0.2.1:1 192.0.2.2:1",
+    otherFamily: "none",
+  });
+});
+
+it("a truncated response is repeated over TCP", { skip, timeout: 60_000 }, async () => {
+  assertEquals(await inPod("truncation_main.ts", "pods.test", "192.0.2.1 own"), {
+    addresses: 40,
+    services: 40,
+    afterSome: 40,
+    ..."Deno" in globalThis && { cut: 5, unresponsive: 5, cutAndEmpty: "ETIMEOUT" },
   });
 });
