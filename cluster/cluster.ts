@@ -120,7 +120,7 @@ export class Cluster extends TypedEventTarget<ClusterEventMap> implements AsyncD
     if (known !== undefined) return known;
     return unstartedMember(
       this.#lifecycle.options,
-      this.#lifecycle.simulatedHost?.name ?? name,
+      this.#lifecycle.runtime?.name ?? this.#lifecycle.simulatedHost?.name ?? name,
       this.#lifecycle.addr,
     );
   }

@@ -1,5 +1,6 @@
 import type { PartitionId } from "./coordination/placement/mod.ts";
 import { MemberFaults } from "./coordination/faults.ts";
+import { isPod } from "../kit/environment.ts";
 import { guardedClock, guardedDefer } from "../kit/faults.ts";
 import type { KeepAlive } from "../kit/keep_alive.ts";
 import { batchedDefer } from "../kit/scheduling/batched_defer.ts";
@@ -68,7 +69,7 @@ export function createRuntime(
   const faults = new MemberFaults({
     clock: environment.clock,
     logger,
-    name: () => name,
+    name: () => runtime.name,
     stop: (error) => runtime.driver.halt(error),
     raise: (key, text) => runtime.monitor.raise(key, text),
     observe: simulatedHost?.onFault,
@@ -87,11 +88,11 @@ export function createRuntime(
     hasVolatileData: provide === undefined
       ? hooks.partitionAssigned !== undefined
       : !provide.durable,
-    announce: (profile) => runtime.propose({ type: "update", name, profile }),
+    announce: (profile) => runtime.propose({ type: "update", name: runtime.name, profile }),
     reportAside: (folders, forMs) =>
       runtime.monitor.raise(
         "aside",
-        `${name} has set aside files that may hold writes which the cluster lacks, in ${folders}: see "Files that were set aside" in the runbook`,
+        `${runtime.name} has set aside files that may hold writes which the cluster lacks, in ${folders}: see "Files that were set aside" in the runbook`,
         forMs,
       ),
   });
@@ -100,13 +101,14 @@ export function createRuntime(
   const establishedMs = clock.now() + rest.probationMs;
   const runtime: MemberRuntime = new MemberRuntime({
     options: options(),
-    name,
     clock,
     wallMs,
     random,
     defer: deferBatched,
     faults,
     addr,
+    seeds: simulatedHost?.seeds ?? seeds,
+    checksAddress: simulatedHost === undefined || simulatedHost.checksAddress === true,
     writer,
     application,
     services: SERVICES,
@@ -129,6 +131,9 @@ export function createRuntime(
         fail,
         tolerate,
         name,
+        isUnnamed: rest.name === undefined && name === addr,
+        isPod: simulatedHost === undefined && isPod(),
+        hasOwnPort: !isMounted,
         transport: streams,
         hasSlowHops: ownsProcess && isMounted && "Deno" in globalThis,
         ...(simulatedHost === undefined && {
@@ -147,6 +152,7 @@ export function createRuntime(
       if (hasAppData && call.from.length > 0) await seenByLeader(runtime, partition, call.signal);
       if (provide === undefined) return await runHook();
       if (call.type === "unassigned") await runHook(); // before the provider deletes the data
+      const { name } = runtime;
       await applyProviderAssignment(runtime, { provider: provide, name, writer, partition, call });
       if (call.type === "assigned") await runHook();
     },

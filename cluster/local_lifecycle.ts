@@ -25,6 +25,8 @@ import { EarlyCalls } from "./member/handles/early_calls.ts";
 import { AddressClaim } from "./start/hot_reload.ts";
 import { memberAddress } from "./start/member_address.ts";
 import { rerouted, type Route } from "./start/rerouted.ts";
+import { watchAddress } from "./start/address_watch.ts";
+import { redetect } from "./coordination/environment.ts";
 import { startStep } from "./start/start_step.ts";
 import { seedsOf } from "./start/option_checks.ts";
 import { monitorOf } from "./member/monitoring/status/monitor.ts";
@@ -222,8 +224,8 @@ export class LocalLifecycle implements MemberLifecycle {
       simulatedHost ? run() : startStep(logger, name, run);
     if (simulatedHost === undefined && this.direct === undefined) await this.#replacePredecessor();
     const backend = backendOf(coordination)!;
+    const peers = [...seeds, ...backend.servers ?? []];
     if (simulatedHost === undefined) {
-      const peers = [...seeds, ...backend.servers ?? []];
       const onFallback = discovery === undefined ? (text: string) => logger.warn(text) : undefined;
       this.addr = await step(
         "detecting its address",
@@ -269,6 +271,14 @@ export class LocalLifecycle implements MemberLifecycle {
         }),
     });
     monitor.attach(runtime, this.hasConsensus, () => this.#cluster.self.name);
+    const isDetected = simulatedHost === undefined && advertiseAddr.startsWith(":") &&
+      (peers.length > 0 || discovery !== undefined);
+    const watch = !isDetected ? undefined : watchAddress({
+      addr: this.addr,
+      detect: (signal) => redetect(advertiseAddr, peers, signal),
+      clock: runtime.clock,
+    });
+    if (watch !== undefined) signal = AbortSignal.any([watch.changed, ...signal ? [signal] : []]);
     try {
       for (const attach of this.#startListeners.splice(0)) attach(runtime);
       if (!this.#claim?.hasData) {
@@ -276,9 +286,11 @@ export class LocalLifecycle implements MemberLifecycle {
       }
       await step("joining the cluster", () => runtime.driver.start(signal));
       await step("waiting for partition leaders", () => awaitLeaders(runtime, signal));
+      watch?.stop();
       await this.#claim?.restore(signal);
       this.early.release();
     } catch (error) {
+      watch?.stop();
       this.#closing ??= runtime.driver.close(false).finally(() => this.#closed());
       await this.#closing;
       if (runtime.driver.superseded !== undefined) throw runtime.driver.superseded;

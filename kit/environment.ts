@@ -44,6 +44,12 @@ export function isGranted(permission: Readonly<Record<string, string>>): boolean
   return Deno === undefined || Deno.permissions.querySync(permission).state === "granted";
 }
 
+/** Whether the process runs in Kubernetes. Deno does not prompt for it. */
+export function isPod(): boolean {
+  const variable = "KUBERNETES_SERVICE_HOST";
+  return isGranted({ name: "env", variable }) && !!readVariable(variable);
+}
+
 let ignoresMemberVariables = false;
 
 /** Hides the members' variables from this thread. An engine gets options that are already resolved. */

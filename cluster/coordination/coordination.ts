@@ -53,6 +53,8 @@ export interface SimulatedHost extends Environment {
   } | undefined;
   /** Whether it serves clients without a secret. Handshakes would take a third of a simulation's time. */
   readonly trustsClients?: boolean;
+  /** Whether its member checks its advertised address, which only a network with other addresses needs. */
+  readonly checksAddress?: boolean;
   /** Its disk, if it has one. */
   readonly openDisk?: ((clock: Clock) => FileSystem) | undefined;
   /** Its member has begun to start. Other members may discover it, unless `start` rejects. */

@@ -58,10 +58,10 @@ export function raft(options: RaftCoordinationOptions = {}): Coordination {
         () => import("./raft/mod.ts"),
       );
       return (strategyOptions) => {
-        const { name, clusterName } = strategyOptions;
+        const { name, isUnnamed = false, clusterName } = strategyOptions;
         const stores = dir === undefined
           ? new MemoryStorage()
-          : new DiskStorage({ directory: dir, name, clusterName });
+          : new DiskStorage({ directory: dir, name, isUnnamed, clusterName });
         return new RaftStrategy({ ...strategyOptions, leaseMs, stores, dir });
       };
     },

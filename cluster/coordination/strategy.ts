@@ -35,7 +35,13 @@ export interface Environment {
 /** The member's configuration and callbacks. */
 export interface StrategyOptions extends Environment, Faults {
   readonly name: string;
+  /** Whether `name` is only the default, so that {@link Strategy.member} may get another before it joins. */
+  readonly isUnnamed?: boolean;
   readonly clusterName: string;
+  /** Whether the process runs in Kubernetes, so that messages may advise on it. */
+  readonly isPod?: boolean;
+  /** Whether the member was made by `join()`, so that its peers probably mount no routes either. */
+  readonly hasOwnPort?: boolean;
   /** Carries all traffic between members. The strategy closes it. */
   readonly transport: Transport;
   /** The secrets with which the transport authenticates. */
@@ -167,6 +173,8 @@ export interface Strategy {
   } | undefined;
   /** The addresses at which new members may be starting. */
   readonly candidates?: readonly Candidate[];
+  /** The addresses through which this member looks for its cluster, beside its seeds. */
+  readonly contacts?: readonly string[];
   /** Queries discovery now, to update {@link candidates}. Never rejects. */
   refreshCandidates?(): Promise<void>;
   /** Latencies of calls to etcd or PostgreSQL, by operation. */

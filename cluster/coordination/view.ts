@@ -57,7 +57,7 @@ export interface ClusterView {
 
 /** Builds a member's views, reusing unchanged objects. */
 export class Views {
-  readonly #self: string;
+  readonly #self: () => string;
   #members = new Map<MemberRecord, Member>();
   #records: readonly PartitionRecord[] = [];
   #view: ClusterView = Object.freeze({
@@ -66,8 +66,8 @@ export class Views {
     partitions: Object.freeze([]),
   });
 
-  /** @param self The local member's name. */
-  constructor(self: string) {
+  /** @param self The local member's name, which is final before the first state has a member. */
+  constructor(self: () => string) {
     this.#self = self;
   }
 
@@ -77,7 +77,7 @@ export class Views {
     const before = this.#members;
     const members = new Map(
       state.members.filter(({ isNew }) => isNew === undefined)
-        .map((record) => [record, before.get(record) ?? memberOf(record, this.#self)]),
+        .map((record) => [record, before.get(record) ?? memberOf(record, this.#self())]),
     );
     const byId = new Map([...members].map(([{ id }, member]) => [id, member]));
     const sameMembers = members.size === before.size &&

@@ -7,7 +7,7 @@ import { runStep } from "../../kit/faults.ts";
 import { StoppedError } from "../../kit/stopped_error.ts";
 import { Watchers } from "../../kit/watch.ts";
 import type { Command, Outcome } from "../coordination/core/commands.ts";
-import { NO_STATE, type State } from "../coordination/core/state.ts";
+import { nameOf, NO_STATE, type State } from "../coordination/core/state.ts";
 import { STORES } from "../store/caller/endpoint.ts";
 import { StoreEndpoint } from "../store/caller/local_endpoint.ts";
 import { ADMIN, adminOf } from "./admin_endpoint.ts";
@@ -19,6 +19,8 @@ import { ClientRelay } from "./relay/client_relay.ts";
 import { type ClusterHealth, failedHealth } from "./monitoring/health.ts";
 import { memberPacer } from "./monitoring/overload.ts";
 import { PeerMonitor } from "../coordination/peer_monitor.ts";
+import { AddressMonitor } from "../coordination/address_monitor.ts";
+import { addressPeers } from "./address_peers.ts";
 import { backendOf } from "../coordination/coordination.ts";
 import { HandoffCoordinator } from "./handoff/assignments.ts";
 import { LazyHeld } from "../coordination/lazy_held.ts";
@@ -69,6 +71,7 @@ export class MemberRuntime implements DataContext, MemberEngine {
   readonly driver: RuntimeDriver;
   readonly strategy: Strategy;
   readonly monitor: PeerMonitor;
+  readonly addressMonitor: AddressMonitor | undefined;
   readonly pacer: DataContext["pacer"];
   readonly leaderships: Leaderships;
   readonly assignments: HandoffCoordinator;
@@ -134,7 +137,7 @@ export class MemberRuntime implements DataContext, MemberEngine {
     this.persistence = options.persistence;
     this.unencryptedConnections = options.unencryptedConnections;
     this.pacer = memberPacer(this);
-    const views = new Views(options.name);
+    const views = new Views(() => this.name);
     this.view = views.of(NO_STATE);
     const driver = this.driver = new RuntimeDriver(this, views, options);
     this.strategy = this.local = options.strategy({
@@ -165,6 +168,15 @@ export class MemberRuntime implements DataContext, MemberEngine {
       probes: backendOf(this.coordination)!.hasConsensus !== false,
       changed: () => driver.checkHealth(),
       faults,
+    });
+    this.addressMonitor = !options.checksAddress ? undefined : new AddressMonitor({
+      own: { processId: options.writer, clusterName: this.options.clusterName, addr: options.addr },
+      transport: this.protocols.transport("address"),
+      clock: this.strategy.turns ?? clock,
+      logger,
+      fail: faults.monitoring,
+      peers: () => this.shutdown.hasBegun ? [] : addressPeers(this, options.seeds),
+      changed: () => driver.checkHealth(),
     });
     this.leaderships = new Leaderships({
       clock,
@@ -219,6 +231,10 @@ export class MemberRuntime implements DataContext, MemberEngine {
     this.policies = servePolicies(this);
     for (const service of services) service.servePeers?.(this);
     driver.healthStatus = this.health.status;
+  }
+
+  get name(): string {
+    return nameOf(this.strategy.member);
   }
 
   connect<T>(endpoint: Endpoint<T>): T {

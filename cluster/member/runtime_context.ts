@@ -18,6 +18,8 @@ export interface RuntimeContext extends MemberContext {
 
 /** An {@link Engine} with what the facade needs of it. */
 export interface MemberEngine extends Engine {
+  /** An unnamed member's name can change until it has joined. */
+  readonly name: string;
   /** The options as they were at startup. */
   readonly options: ResolvedOptions;
   readonly health: ClusterHealth;

@@ -49,6 +49,7 @@ export class RuntimeDriver {
     await persistence.open();
     if (data.database !== undefined) await data.database.open(signal);
     if (this.isClosed) throw new StoppedError("start");
+    this.runtime.addressMonitor?.start();
     await strategy.start(signal);
     if (this.isClosed) return;
     monitor.start();
@@ -62,7 +63,7 @@ export class RuntimeDriver {
     this.isClosed = true;
     this.isCurrent = false;
     if (error instanceof SupersededError) this.superseded = error;
-    runtime.failure = describeFailure(this.#options.name, error);
+    runtime.failure = describeFailure(runtime.name, error);
     this.#halted = haltMember(runtime, error, () => {
       this.#closeParts();
       runtime.observe(() => this.#options.emit(healthChangeOf(runtime, runtime.health)));
@@ -84,7 +85,7 @@ export class RuntimeDriver {
   #closeParts(): void {
     const { pacer, monitor, requests, backups, clients, assignments, sender, data } = this.runtime;
     const { inventory: { traffic }, rpc, leaderships, failure, fail } = this.runtime;
-    const observers = [pacer, monitor, this.#warnings];
+    const observers = [pacer, monitor, this.#warnings, this.runtime.addressMonitor ?? []].flat();
     const parts = [...observers, requests, backups, traffic, clients, assignments, sender, data];
     // A halted member keeps its streams for its last messages.
     const streams = failure === undefined ? [rpc] : [];

@@ -16,8 +16,10 @@ import type { Service } from "./service.ts";
 /** Options of `MemberRuntime`. */
 export interface MemberRuntimeOptions extends Environment {
   readonly options: ResolvedOptions;
-  readonly name: string;
   readonly addr: string;
+  readonly seeds: readonly string[];
+  /** Whether the member checks its address with its peers. */
+  readonly checksAddress: boolean;
   readonly faults: MemberFaults;
   /** Creates the coordination strategy with the runtime's callbacks. */
   readonly strategy: (

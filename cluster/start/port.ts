@@ -126,7 +126,9 @@ async function bindFixed(bind: Bind, port: number, options: PortOptions): Promis
   const untilMs = performance.now() + limitMs;
   for (let tries = 0;; tries++) {
     try {
-      return await bind(port);
+      const server = await bind(port);
+      if (tries > 0) logger.warn(`the wait for port ${port} is over`);
+      return server;
     } catch (error) {
       if (codeOf(error) !== "EADDRINUSE") throw error;
       const { message, cause } = error as Error;

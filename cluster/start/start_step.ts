@@ -11,7 +11,7 @@ export interface StartStepOptions {
 }
 
 /**
- * Runs one step of a member's start, and logs it once if it takes over 10 s.
+ * Runs one step of a member's start, and logs it once if it takes over 10 s, and then its end.
  *
  * @param step Completes "the start has been …".
  */
@@ -21,12 +21,16 @@ export async function startStep<T>(
   run: () => T | Promise<T>,
   { isReported = () => false, clock = systemClock() }: StartStepOptions = {},
 ): Promise<T> {
+  let isLogged = false;
   const cancel = clock.setTimer(SLOW_STEP_MS, () => {
     if (isReported()) return;
+    isLogged = true;
     logger.warn(`the start has been ${step} for over ${SLOW_STEP_MS / 1_000} s, and continues`);
   });
   try {
-    return await run();
+    const result = await run();
+    if (isLogged) logger.warn(`the start has finished ${step}`);
+    return result;
   } finally {
     cancel();
   }

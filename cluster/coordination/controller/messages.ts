@@ -18,6 +18,8 @@ export interface JoinRequest {
   /** The configured value, if any. It must match the cluster's. */
   readonly partitions?: number;
   readonly hash?: string;
+  /** The name is a default that no directory records. Controllers of releases up to 0.8.0 ignore it. */
+  readonly mayRename?: true;
 }
 
 /** Renews a member's session, or opens one. */

@@ -9,10 +9,12 @@ import type { Timing } from "../core/timing.ts";
 import type { RaftControllerClient } from "../raft/controller_client.ts";
 import type { Damage } from "../storage/damage.ts";
 import type { StrategyOptions } from "../strategy.ts";
+import type { MemberName } from "./member_name.ts";
 import type { ControllerResponse, JoinRequest } from "./messages.ts";
 
 /** A member's identity and the cluster that it belongs to. */
 export interface Membership {
+  readonly name: MemberName;
   readonly member: MemberId;
   /** See `Profile.origin`. */
   readonly origin: number | undefined;
@@ -48,8 +50,7 @@ type ResponseListener = (response: ControllerResponse, cluster: string) => void;
 
 const BLOCKED =
   "this member's lease has expired, as its event loop was blocked or its process paused: move long synchronous work to a worker, join with thread: true, or give it more CPU";
-const STALE_STATE =
-  "this member receives no updates of the cluster's state, so it leads nothing: check its network, and the MTU on the path";
+const STALE_STATE = "this member receives no updates of the cluster's state, so it leads nothing";
 
 /** Opens and renews the sessions of one process, as its {@link LeasePolicy} decides. */
 export class SessionRenewal {
@@ -69,6 +70,7 @@ export class SessionRenewal {
   readonly #stateWatchdog: StateWatchdog;
   readonly #failoverBound = new FailoverBound();
   #abandoned = false;
+  #isFaultLogged = false;
   #cancelRenewal: () => void = () => {};
 
   constructor(options: SessionOptions, responded: ResponseListener) {
@@ -177,11 +179,16 @@ export class SessionRenewal {
     if (response.type !== "notController") {
       this.lastContactMs = Math.max(this.lastContactMs, sentMs);
       // Only a response shows that the fault is not an outage of the controller.
-      if (isStale) this.#reportFault(STALE_STATE);
+      if (isStale) {
+        const { addr } = this.#options.profile();
+        this.#reportFault(
+          `${STALE_STATE}: check that the others can connect to ${addr} (a firewall, or CK_ADVERTISE), and then the MTU on the path`,
+        );
+      }
     } else if (this.holdsLease) this.#renewIn(timing.retryMs); // keep the lease across an election
     if (response.type === "session" && response.number !== this.forfeited) {
       const isChange = this.#isInDoubt || response.number !== this.lease.session;
-      if (!isStale) this.refusal = undefined;
+      if (!isStale) this.#endFault();
       this.#stateWatchdog.observe(response.readsFrom ?? 0);
       // The local state must show the extension too, as a re-bootstrap may continue from it.
       const recordedMs = memberOf(identity.state, identity.member)?.leaseMs ?? 0;
@@ -201,7 +208,14 @@ export class SessionRenewal {
   #reportFault(reason: string): void {
     if (this.refusal === reason) return;
     this.#options.logger.error(this.refusal = reason);
+    this.#isFaultLogged = true;
     this.#options.sessionChanged();
+  }
+
+  #endFault(): void {
+    if (this.#isFaultLogged) this.#options.logger.warn("this member can lead again");
+    this.#isFaultLogged = false;
+    this.refusal = undefined;
   }
 
   #renewIn(ms: number): void {

@@ -153,7 +153,7 @@ const REQUESTER = {
 
 /** Whether a request has all fields of its type, within their limits. */
 export const isControllerRequest: Check = byType({
-  join: shape(REQUESTER),
+  join: shape({ ...REQUESTER, mayRename: optional((value) => value === true) }),
   renew: shape({
     ...REQUESTER,
     cluster: isString,

@@ -9,6 +9,7 @@ import { InvariantError } from "../../../kit/pure/assert.ts";
 import { StoppedError } from "../../../kit/stopped_error.ts";
 import { Pauses } from "../../../kit/scheduling/clock_waits.ts";
 import type { Command, Ordered, Outcome } from "../core/commands.ts";
+import { ADVERTISE_REMEDY } from "../core/health/address_checks.ts";
 import { subjectsOf } from "../core/reducer/order.ts";
 import { hasSessionEnded } from "../core/state.ts";
 import { CALL_TIMEOUT_MS } from "../core/timing.ts";
@@ -33,6 +34,7 @@ export class MemberSession {
   readonly #pauses = new Pauses();
   readonly #calls = new Calls();
   #closed = false;
+  #hasWarned = false;
   #lastSequence = 0;
 
   constructor(options: SessionOptions) {
@@ -161,6 +163,7 @@ export class MemberSession {
       if (error instanceof ClusterError || code) this.#started.reject(error);
       const heldBack = this.#throttle.pass(String(error), this.#options.clock.now());
       if (heldBack === undefined) return;
+      this.#hasWarned = true;
       this.#options.logger.warn("could not become a member; trying again", { error, heldBack });
     } finally {
       this.#busy = false;
@@ -173,18 +176,26 @@ export class MemberSession {
     if (this.#repair.isPending) return void (this.#repair.addrs = addrs);
     let tries = [...addrs];
     for (let attempts = 0; attempts < 100 && tries.length > 0 && !this.#closed; attempts++) {
-      const request = { type: "join", ...this.renewal.requester } as const;
+      const renaming = identity.name.isProvisional && { mayRename: true } as const;
+      const request = { type: "join", ...this.renewal.requester, ...renaming } as const;
       const response = await controller.requestAt(tries.shift()!, request);
       if (this.#closed) return;
       switch (response?.type) {
         case "joined":
+          identity.name.keep();
           await identity.enter(response.cluster);
+          if (this.#hasWarned) this.#options.logger.warn("has become a member");
+          this.#hasWarned = false;
           return this.renewal.renew();
         case "notController":
           if (response.addr !== undefined) tries = [response.addr, ...tries];
           break;
         case "older":
           identity.advanceIncarnation(response.incarnation);
+          tries = [...addrs];
+          break;
+        case "rename":
+          identity.name.addSuffix();
           tries = [...addrs];
           break;
         case "refused":
@@ -199,8 +210,12 @@ export class MemberSession {
 
   /** A member that has started can report a refusal only in its health. */
   #refused({ reason, detail }: { readonly reason: string; readonly detail: string }): ClusterError {
+    const { identity: { name }, profile } = this.#options;
+    const remedy = detail === profile().addr
+      ? `this one advertises that address too, so ${ADVERTISE_REMEDY}`
+      : "give this one another name";
     const message = reason === "nameTaken"
-      ? `Cannot join as the name must be free: ${this.#options.name} runs at ${detail}: give this one another name`
+      ? `Cannot join as the name must be free: ${name.value} runs at ${detail}: ${remedy}`
       : `Cannot join as the settings must be the cluster's: ${detail}`;
     if (this.renewal.refusal !== message && !this.renewal.holdsLease) {
       this.renewal.refusal = message;

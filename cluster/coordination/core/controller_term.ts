@@ -8,7 +8,7 @@ import { trimOldest } from "../../../kit/pure/trim_oldest.ts";
 import type { Command, End, Evict } from "./commands.ts";
 import { hasFeature } from "./features.ts";
 import { Quarantines } from "./health/quarantines.ts";
-import { liveHoldersBeside, replacementObstacle } from "./replicas/displaced.ts";
+import { isNameOfDirectory, liveHoldersBeside, replacementObstacle } from "./replicas/displaced.ts";
 import { Rebalancer } from "./replicas/rebalancer.ts";
 import { isEvictable } from "./replicas/recovery.ts";
 import type { ReplicaRetention } from "./replicas/replica_retention.ts";
@@ -40,6 +40,8 @@ export type Verdict =
   | { readonly type: "refused"; readonly reason: string; readonly detail: string }
   /** The incarnation must be above this one. */
   | { readonly type: "older"; readonly incarnation: number }
+  /** The name belongs to a directory. Only a request with `mayRename` gets this. */
+  | { readonly type: "rename" }
   /** With `readsFrom`, it is also a read lease for states from that version on. `leaseMs` grants an extension. */
   | {
     readonly type: "session";
@@ -183,14 +185,18 @@ export class ControllerTerm {
   /** Why a member cannot join now, or `undefined` if it can. */
   checkJoin(
     state: State,
-    requester: Requester & { readonly addr: string },
+    requester: Requester & { readonly addr: string; readonly mayRename?: true },
     nowMs: number,
   ): Verdict | undefined {
     if (state.cluster === "") return { type: "wait" };
     const { member, addr } = requester;
     const known = memberNamed(state, nameOf(member));
     const other = otherProtocol(state, requester) ?? otherSettings(state, requester);
-    if (other !== undefined || known === undefined) return other;
+    if (other !== undefined) return other;
+    if (requester.mayRename && isNameOfDirectory(state, member, requester.profile)) {
+      return { type: "rename" };
+    }
+    if (known === undefined) return undefined;
     if (known.id !== member && incarnationOf(member) <= incarnationOf(known.id)) {
       return { type: "older", incarnation: incarnationOf(known.id) };
     }

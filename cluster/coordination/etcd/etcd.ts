@@ -143,7 +143,7 @@ export function etcd(options: EtcdOptions = {}): Coordination {
         : await loadModule("cluster/coordination/storage/disk_storage", () =>
           import("../storage/disk_storage.ts"));
       return (strategyOptions) => {
-        const { name, clusterName, logger } = strategyOptions;
+        const { name, isUnnamed = false, clusterName, logger } = strategyOptions;
         return new ExternalStrategy({
           ...strategyOptions,
           leaseMs,
@@ -152,7 +152,7 @@ export function etcd(options: EtcdOptions = {}): Coordination {
             new EtcdGateway({ ...gateway, notice: (message) => logger.info(message) }),
           ),
           keys: keysOf(prefix, clusterName),
-          stores: disk && new disk.DiskStorage({ directory: dir!, name, clusterName }),
+          stores: disk && new disk.DiskStorage({ directory: dir!, name, isUnnamed, clusterName }),
         });
       };
     },

@@ -266,6 +266,7 @@ export class Election {
       survey(addr, request, isUsual && request.type === "position" ? takeoverMs : responseMs);
     const term = this.#term = new Term({
       ...this.#options,
+      name: localState.name.value,
       entries: new Map(this.#mirror.entries),
       stored,
       verifier: this.#checks.verifier!,

@@ -11,6 +11,7 @@ import { pause, pauseAtMost, within } from "../../../kit/scheduling/clock_waits.
 import type { Durations } from "../../../kit/pure/durations.ts";
 import { Protocols } from "../../../transport/protocols/protocols.ts";
 import { MESSAGES } from "../codec.ts";
+import { ADVERTISE_REMEDY } from "../core/health/address_checks.ts";
 import type { MemberId } from "../core/state.ts";
 import { ClusterError } from "../errors.ts";
 import type { MemberRequest, TermRequest } from "../controller/messages.ts";
@@ -134,6 +135,11 @@ export class ExternalStrategy extends SessionStrategy implements Strategy {
       commitIndex: version,
       appliedIndex: version,
     };
+  }
+
+  get contacts(): readonly string[] {
+    const { holder } = this.#election;
+    return holder === undefined ? [] : [holder.addr];
   }
 
   get waiting(): readonly string[] {
@@ -263,8 +269,14 @@ export class ExternalStrategy extends SessionStrategy implements Strategy {
     const { error } = this.#controller;
     if (error === undefined) return [];
     const { name } = this.#options.keyValue.service;
-    const text = `reaches ${name}, but not the controller ${holder!.name} at ${holder!.addr}: ` +
-      `open that port, or correct its 'listen' or 'advertiseAddr' (${(error as Error).message})`;
+    const remedy = holder!.addr === this.#options.profile().addr
+      ? `this member advertises that address too, so on each of them ${ADVERTISE_REMEDY}`
+      : `open that port, or correct its 'listen' or 'advertiseAddr' (CK_ADVERTISE): ${
+        (error as Error).message
+      }`;
+    const text = `reaches ${name}, but not the controller ${holder!.name} at ${
+      holder!.addr
+    }: ${remedy}`;
     return [{ kind: "controller", text, isTransient: true }];
   }
 

@@ -5,6 +5,8 @@
  * @module
  */
 import { type MemberId, memberId, NO_STATE, type State } from "../core/state.ts";
+import { MemberName } from "../controller/member_name.ts";
+import { isNameOfDirectory } from "../core/replicas/displaced.ts";
 import type { Membership } from "../controller/renewal.ts";
 import { warnIfRepaired } from "../storage/damage.ts";
 import type { MemberIdentity } from "../storage/member_storage.ts";
@@ -20,6 +22,7 @@ const SAVE_INTERVAL_MS = 1_000;
 
 /** One member's identity and cached state. */
 export class LocalState implements Membership {
+  readonly name: MemberName;
   readonly #options: ExternalStrategyOptions;
   readonly #left: () => void;
   #incarnation: number;
@@ -35,12 +38,13 @@ export class LocalState implements Membership {
   /** @param left Called when the session must be discarded. */
   constructor(options: ExternalStrategyOptions, left: () => void) {
     this.#options = options;
+    this.name = new MemberName(options);
     this.#left = left;
     this.#incarnation = Math.floor(options.wallMs());
   }
 
   get member(): MemberId {
-    return memberId(this.#options.name, this.#incarnation);
+    return memberId(this.name.value, this.#incarnation);
   }
 
   get origin(): number | undefined {
@@ -83,6 +87,7 @@ export class LocalState implements Membership {
       );
     }
     warnIfRepaired(this.#options.stores!, this.#options.logger);
+    this.name.keep(kept.name);
     this.#incarnation = kept.incarnation;
     this.#origin = kept.origin ?? kept.incarnation;
     this.#state = shareUnchanged(kept.state);
@@ -90,7 +95,7 @@ export class LocalState implements Membership {
 
   /** Adopts a state from the service. */
   adopt(state: State): void {
-    const { stores, clock, changed, logger, keyValue } = this.#options;
+    const { stores, clock, changed, logger, keyValue, profile } = this.#options;
     const before = this.#state;
     if (this.#seen && state.version === before.version) return;
     this.#seen = true;
@@ -103,6 +108,10 @@ export class LocalState implements Membership {
         this.advanceIncarnation(this.#incarnation);
       }
       this.#leave();
+    }
+    // The controller key must have the final name, and this process may take the key before it joins.
+    if (this.name.isProvisional && isNameOfDirectory(state, this.member, profile())) {
+      this.name.addSuffix();
     }
     changed(this.#state);
     if (stores === undefined || this.#group === undefined) return;
@@ -146,7 +155,7 @@ export class LocalState implements Membership {
   }
 
   #save(): Promise<void> {
-    const { stores, name, clusterName } = this.#options;
+    const { stores, clusterName } = this.#options;
     this.#cancelSave?.();
     this.#cancelSave = undefined;
     const done = this.#saving.then(async () => {
@@ -155,7 +164,7 @@ export class LocalState implements Membership {
       await stores?.requireLevel?.(levelOf(state));
       // `formerCluster` prevents raft() from bootstrapping a cluster over this directory's data.
       const kept: Saved = {
-        name,
+        name: this.name.value,
         clusterName,
         incarnation: this.#incarnation,
         ...(this.origin !== undefined && { origin: this.origin }),

@@ -13,7 +13,7 @@ export interface Problem {
 const FIRST_MS = 2_000;
 const AGAIN_MS = 30_000;
 
-/** Logs each problem twice a minute, and logs when all are resolved. */
+/** Logs each problem twice a minute, and their end at the same level, so that a log of warnings has both. */
 export class ProblemWarnings {
   readonly #logger: Logger;
   readonly #service: string;
@@ -38,6 +38,6 @@ export class ProblemWarnings {
     }
     if (problems.length > 0 || !this.#warned) return;
     this.#warned = false;
-    this.#logger.info(`${this.#service} and the controller answer again`);
+    this.#logger.warn(`${this.#service} and the controller answer again`);
   }
 }

@@ -13,6 +13,7 @@ import { SecretError } from "../../../transport/rpc/secret.ts";
 import { UnreachableError } from "../../../transport/transport.ts";
 import { OtherStrategies } from "../seeds/other_strategies.ts";
 import { Rejections, SECRET_GRACE_MS } from "../seeds/rejections.ts";
+import { EARLY_START_MS, WAIT_ENDED } from "../seeds/start_waits.ts";
 import { withPort } from "../seeds/seed_list.ts";
 
 /** A crash is detected after about twenty rounds. */
@@ -25,8 +26,9 @@ export class GossipJoin {
   readonly #options: StrategyOptions;
   readonly #alone = Promise.withResolvers<void>();
   #denied: SecretError | undefined;
-  readonly #rejections = new Rejections();
+  readonly #rejections: Rejections;
   #awaited: (() => string) | undefined;
+  #logged: string | undefined;
   readonly #protocols: Protocols;
   readonly #otherStrategies: OtherStrategies;
   /** Resolves once all failed dials so far have been examined. */
@@ -36,6 +38,7 @@ export class GossipJoin {
   constructor(options: StrategyOptions, protocols: Protocols, isAlone: () => boolean) {
     this.#options = options;
     this.#protocols = protocols;
+    this.#rejections = new Rejections(options.hasOwnPort);
     this.#otherStrategies = new OtherStrategies({ ...options, own: "gossip", protocols, isAlone });
   }
 
@@ -89,7 +92,8 @@ export class GossipJoin {
 
   /** Resolves once a peer is reached, or none is required. */
   async join(node: Node, signal: AbortSignal): Promise<void> {
-    const { seeds, minClusterSize = 1 } = this.#options;
+    const { seeds, minClusterSize = 1, clock, logger } = this.#options;
+    const earlyUntilMs = clock.now() + EARLY_START_MS;
     try {
       await node.start(seeds, { signal });
     } catch (error) {
@@ -101,9 +105,9 @@ export class GossipJoin {
         this.#waitFor(() =>
           this.causes !== ""
             ? `a seed${this.causes}`
-            : `${
-              listed(seeds, ", ")
-            }, where no member responds: start one, or continue without them with recover()`
+            : `${listed(seeds, ", ")}, where no member responds: start one${
+              clock.now() < earlyUntilMs ? "" : ", or continue without them with recover()"
+            }`
         );
         await this.#until(untilPeer(node, signal), node, signal);
       }
@@ -116,12 +120,19 @@ export class GossipJoin {
       );
       await this.#until(node.ready, node, signal);
     }
+    if (this.#awaited !== undefined) logger.warn(WAIT_ENDED);
     this.#awaited = undefined;
   }
 
   #waitFor(awaited: () => string): void {
     this.#awaited = awaited;
-    this.#options.logger.warn(this.waitsFor[0]!);
+    this.#logWait();
+  }
+
+  /** The cause and the advice can change during a wait. */
+  #logWait(): void {
+    const [line] = this.waitsFor;
+    if (this.#logged !== (this.#logged = line)) this.#options.logger.warn(line!);
   }
 
   /** A seed of another strategy may start during the wait. */
@@ -129,6 +140,7 @@ export class GossipJoin {
     const ended = abortable(Promise.race([reached, this.#alone.promise]), signal).then(() => true);
     while (!await within(this.#options.clock, REJOIN_MS, ended)) {
       await this.#refuseOtherStrategy(node, signal);
+      this.#logWait();
     }
   }
 

@@ -161,7 +161,7 @@ export function postgres(options: PostgresOptions | PostgresUrlOptions): Coordin
         : await loadModule("cluster/coordination/storage/disk_storage", () =>
           import("../storage/disk_storage.ts"));
       return (strategyOptions) => {
-        const { name, clusterName, clock, logger } = strategyOptions;
+        const { name, isUnnamed = false, clusterName, clock, logger } = strategyOptions;
         if (isShared) logger.warn(SHARED_POOL);
         const keys = keysOf("", clusterName);
         const keyValue = new PostgresKeyValue({ pool, table, prefix: keys.prefix, clock, leaseMs });
@@ -172,7 +172,7 @@ export function postgres(options: PostgresOptions | PostgresUrlOptions): Coordin
           keyValue,
           storage: persist ? new PostgresStorage(keyValue, clusterName) : undefined,
           keys,
-          stores: disk && new disk.DiskStorage({ directory: dir!, name, clusterName }),
+          stores: disk && new disk.DiskStorage({ directory: dir!, name, isUnnamed, clusterName }),
         });
       };
     },

@@ -18,6 +18,7 @@ import type { MemberId, MemberRecord } from "../core/state.ts";
 import type { PeerResponse } from "../controller/messages.ts";
 import { type Transport, UnreachableError } from "../../../transport/transport.ts";
 import { SecretError } from "../../../transport/rpc/secret.ts";
+import { EARLY_START_MS, WAIT_ENDED } from "../seeds/start_waits.ts";
 import { textOf } from "./bootstrap_status.ts";
 import { runStep } from "../../../kit/faults.ts";
 
@@ -25,6 +26,7 @@ import { runStep } from "../../../kit/faults.ts";
 export interface BootstrapDriverOptions extends Omit<SeedListOptions, "listed"> {
   readonly clusterName: string;
   readonly dir?: string | undefined;
+  readonly hasOwnPort?: boolean;
   /** For {@link SeedWatch}. */
   readonly watching: Transport;
   /** When the quorum counts as lost unless a leader responds. */
@@ -63,7 +65,7 @@ export class BootstrapDriver {
   readonly #aliases = new Map<string, string>();
   #cancel: () => void = () => {};
   readonly #foreign = new Set<string>();
-  readonly #rejections = new Rejections();
+  readonly #rejections: Rejections;
   readonly #list: SeedList;
   readonly #watch: SeedWatch;
   readonly #candidates: Candidates;
@@ -76,11 +78,16 @@ export class BootstrapDriver {
   /** Whether any other process has responded. */
   #answered = false;
   #nextWarningMs: number;
+  /** Whether the log's last line on this subject is a wait. */
+  #hasWarned = false;
+  /** Until then, absent members may simply be starting too. */
+  #earlyUntilMs: number;
   /** Set by the first refusal of the secret, or the first seed of another strategy. */
   #cancelGrace: (() => void) | undefined;
 
   constructor(options: BootstrapDriverOptions) {
     this.#options = options;
+    this.#rejections = new Rejections(options.hasOwnPort);
     this.#candidates = new Candidates(options.seeds);
     this.#watch = new SeedWatch(
       options.watching,
@@ -98,6 +105,7 @@ export class BootstrapDriver {
     const now = options.clock.now();
     this.#bootstrap = new Bootstrap(this.#own(), now);
     this.#nextWarningMs = now + WARN_AFTER_MS;
+    this.#earlyUntilMs = now + EARLY_START_MS;
   }
 
   /** What this member waits for, one line each. */
@@ -116,8 +124,15 @@ export class BootstrapDriver {
     const closed = members.filter(hasClosed).map(({ id }) => id);
     // While a cluster may still have a majority, nobody is about to bootstrap.
     const mayElect = waiting.some(({ type }) => type === "noMajority");
+    const isEarly = this.#options.clock.now() < this.#earlyUntilMs;
+    const context = { ...this.#options, isEarly };
     return waiting.filter(({ type }) => type !== "first" || !mayElect)
-      .map((reason) => textOf(reason, this.#options, messages, isSlow, closed));
+      .map((reason) => textOf(reason, context, messages, isSlow, closed));
+  }
+
+  /** The resolved seeds and the results of discovery. */
+  get seeds(): readonly string[] {
+    return this.#seeds;
   }
 
   /** Recent responses. */
@@ -148,6 +163,7 @@ export class BootstrapDriver {
   /** Resumes probing, since there may be a new target. */
   changed(): void {
     this.#candidates.setMembers(this.#options.members());
+    this.#noteQuorum();
     if (!this.#idle || !this.#running) return;
     const { clock } = this.#options;
     this.#idle = false;
@@ -280,7 +296,8 @@ export class BootstrapDriver {
       if (why !== undefined) {
         return this.#feed({ type: "failed", round, addr, refused: false, why });
       }
-      if (hello.addr !== addr) this.#aliases.set(addr, hello.name);
+      if (hello.name === name && hello.processId !== processId) this.#aliases.delete(addr);
+      else if (hello.addr !== addr) this.#aliases.set(addr, hello.name);
       if (hello.cluster?.hasLeader && hello.cluster.id === cluster?.id) {
         this.#options.hint(addr);
         if (cluster.hasLeader && !this.#isSeed(name)) this.#watch.add(addr);
@@ -335,10 +352,20 @@ export class BootstrapDriver {
     const { clock, logger } = this.#options;
     const now = clock.now();
     const { waiting } = this;
+    this.#noteQuorum();
     if (waiting.length === 0) this.#nextWarningMs = now + WARN_AFTER_MS;
     else if (now >= this.#nextWarningMs) {
       this.#nextWarningMs = now + WARN_INTERVAL_MS;
+      this.#hasWarned = true;
       for (const line of waiting) logger.warn(line);
     }
+  }
+
+  /** Logs the end of a wait at the level of the wait, so that a log of warnings has both. */
+  #noteQuorum(): void {
+    if (!this.#running || !this.#options.hasQuorum()) return;
+    this.#earlyUntilMs = -Infinity;
+    if (this.#hasWarned) this.#options.logger.warn(WAIT_ENDED);
+    this.#hasWarned = false;
   }
 }

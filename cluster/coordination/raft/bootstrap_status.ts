@@ -1,10 +1,24 @@
 import { listed } from "../../../kit/pure/words.ts";
 import type { WaitReason } from "../core/bootstrap/contract.ts";
+import { ADVERTISE_REMEDY } from "../core/health/address_checks.ts";
 import { type MemberId, nameOf } from "../core/state.ts";
 
 /** Its process may well run, so advising `recover()` could split the cluster. */
-const SLOW =
-  "may be overloaded, paused or unreachable: check its load and the network, and if its host is permanently lost, take it out of discovery (for a pod that stays Terminating: kubectl delete pod NAME --force) and see ClusterNoMajority in the runbook";
+function slowAdvice(isEarly: boolean, isPod: boolean): string {
+  const advice = "may be overloaded, paused or unreachable: check its load and the network";
+  if (isEarly) return advice;
+  const pod = isPod ? " (for a pod that stays Terminating: kubectl delete pod NAME --force)" : "";
+  return `${advice}, and if its host is permanently lost, take it out of discovery${pod} and see ClusterNoMajority in the runbook`;
+}
+
+/** The member that waits. */
+export interface WaitingMember {
+  readonly clusterName: string;
+  readonly dir?: string | undefined;
+  /** Whether it has only just started, so that an absent member need not be lost. */
+  readonly isEarly?: boolean;
+  readonly isPod?: boolean | undefined;
+}
 
 /**
  * Cause and remedy of a blocked start, in one line.
@@ -15,20 +29,30 @@ const SLOW =
  */
 export function textOf(
   waiting: WaitReason,
-  { clusterName, dir }: { readonly clusterName: string; readonly dir?: string | undefined },
+  { clusterName, dir, isEarly = false, isPod = false }: WaitingMember,
   rejections: ReadonlyMap<string, string> = new Map(),
   isSlow: (addr: string) => boolean = () => false,
   closed: readonly MemberId[] = [],
 ): string {
   const rejected = listed([...rejections.values()], "; ");
+  const slowly = slowAdvice(isEarly, isPod);
   switch (waiting.type) {
+    case "misaddressed": {
+      const { addr, via, isOwn } = waiting;
+      const other = via === undefined ? "another process" : `the process at ${via}`;
+      return isOwn
+        ? `waits for an address of its own, as ${other} advertises ${addr} too: on each member, ${ADVERTISE_REMEDY}`
+        : `waits for ${other}, which is not at its advertised address ${addr}: there, open that port, or ${ADVERTISE_REMEDY}`;
+    }
     case "silent":
       if (rejections.has(waiting.addr)) return `waits for a seed: ${rejections.get(waiting.addr)}`;
       if (waiting.why !== undefined) return `waits for ${waiting.addr}: ${waiting.why}`;
       if (isSlow(waiting.addr)) {
-        return `waits for ${waiting.addr}, which responds late or not at all, and ${SLOW}`;
+        return `waits for ${waiting.addr}, which responds late or not at all, and ${slowly}`;
       }
-      return `waits for ${waiting.addr}, which does not answer: start it, or remove it from the seeds; if it is permanently lost, recover() on one member bootstraps without it`;
+      return `waits for ${waiting.addr}, which does not answer: start it, or remove it from the seeds${
+        isEarly ? "" : "; if it is permanently lost, recover() on one member bootstraps without it"
+      }`;
     case "few":
       return `sees ${waiting.seen.length} of ${waiting.needed} members that a new cluster needs (minClusterSize): ${
         waiting.seen.join(", ")
@@ -49,7 +73,7 @@ export function textOf(
       if (slow.length > 0) {
         return `waits for cluster ${cluster}, as no majority responds in time: ${
           slow.map(label).join(" or ")
-        } ${SLOW}`;
+        } ${slowly}`;
       }
       const voters = missing.map(label).join(" or ");
       const start = `waits for cluster ${cluster}, which has no majority: start ${voters}`;
@@ -63,6 +87,7 @@ export function textOf(
       const cause = kept.length === 0
         ? ""
         : `; close() has kept the vote of ${kept.join(" and of ")}, unlike leave()`;
+      if (isEarly) return `${start}${directories}${cause}`;
       return `${start}${directories}${cause}; if they are permanently lost: recover() on one member, with the newest state: ${newest}`;
     }
     case "unknownCluster": {

@@ -15,6 +15,7 @@ import {
 } from "../core/bootstrap/hello.ts";
 import { type MemberId, memberId, NO_STATE, type State } from "../core/state.ts";
 import type { StrategyOptions } from "../strategy.ts";
+import { MemberName } from "../controller/member_name.ts";
 import type { QueryReplicas } from "../controller/replica_recovery.ts";
 import { forceSoleVoter, RaftGroup, type RaftGroupOptions } from "./group.ts";
 import { historyOf } from "../core/bootstrap/forks.ts";
@@ -55,6 +56,7 @@ const EMPTY: Proof = { reason: "empty", entries: 0 };
 
 /** One member's identity and current Raft group. */
 export class RaftIdentity {
+  readonly name: MemberName;
   /** Set while the Raft log is damaged. The member has no group then. */
   damage: Damage | undefined;
   readonly #options: RaftIdentityOptions;
@@ -75,6 +77,7 @@ export class RaftIdentity {
 
   constructor(options: RaftIdentityOptions) {
     this.#options = options;
+    this.name = new MemberName(options);
     this.#dumps = new StateDumps({ ...options, group: () => this.#group });
     this.#incarnation = Math.floor(options.wallMs());
   }
@@ -84,7 +87,7 @@ export class RaftIdentity {
   }
 
   get member(): MemberId {
-    return memberId(this.#options.name, this.#incarnation);
+    return memberId(this.name.value, this.#incarnation);
   }
 
   get origin(): number | undefined {
@@ -130,6 +133,7 @@ export class RaftIdentity {
     const identity = await stores.open();
     if (identity === undefined) return;
     warnIfRepaired(stores, logger);
+    this.name.keep(identity.name);
     const { cluster, raftId: id = "" } = identity;
     this.#incarnation = identity.incarnation;
     this.#origin = identity.origin ?? identity.incarnation;
@@ -188,6 +192,7 @@ export class RaftIdentity {
     if (this.damage !== undefined) {
       throw new Error(`${this.damage.message}: run recover() on a member whose log is intact`);
     }
+    this.name.keep();
     const peerLevel = commonLevel(peers);
     const { random, stores, logger, profile } = this.#options;
     const before = this.#group;
@@ -292,10 +297,9 @@ export class RaftIdentity {
 
   /** The identity to persist. */
   get #identity(): MemberIdentity {
-    const { name, clusterName } = this.#options;
     return {
-      name,
-      clusterName,
+      name: this.name.value,
+      clusterName: this.#options.clusterName,
       incarnation: this.#incarnation,
       ...(this.origin !== undefined && { origin: this.origin }),
       ...(this.#group !== undefined && { cluster: this.#group.cluster, raftId: this.#raftId }),

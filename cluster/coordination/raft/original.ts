@@ -56,7 +56,10 @@ export async function awaitOriginalDown(options: OriginalOptions): Promise<void>
   };
   for (let warnMs = clock.now() + timingOf(leaseMs).recoveryMs; !isStopped();) {
     const [liveAt] = (await Promise.all([...addrs].map(ask))).flat();
-    if (liveAt === undefined) return;
+    if (liveAt === undefined) {
+      if (warnMs === Infinity) logger.warn("the wait for that member is over, as it has stopped");
+      return;
+    }
     if (addrs.size < 2 * MAX_PEERS) addrs.add(liveAt);
     if (clock.now() > warnMs) {
       warnMs = Infinity;

@@ -29,7 +29,7 @@ interface RaftControllerOptions extends Omit<ControllerOptions, "log"> {
 }
 
 const NO_COMMITS =
-  "this member steps down as the controller, as its changes reach no majority: check its network, and the MTU on the path";
+  "this member steps down as the controller, as its changes reach no majority: check that it can connect to their ports, and then the MTU on the path";
 
 /** Whether a node leads in `term`, and forms a majority with another member. */
 export function formsQuorum(

@@ -255,6 +255,10 @@ export class RaftStrategy extends SessionStrategy implements Strategy {
     return this.#bootstrapDriver.candidates;
   }
 
+  get contacts(): readonly string[] {
+    return this.#bootstrapDriver.seeds;
+  }
+
   refreshCandidates(): Promise<void> {
     return this.#bootstrapDriver.refreshCandidates();
   }
@@ -346,12 +350,12 @@ export class RaftStrategy extends SessionStrategy implements Strategy {
 
   /** The local part of a hello. */
   #own(): Omit<Hello, "probers" | "seeds" | "isRequesterMember"> {
-    const { name, clusterName, profile, minClusterSize = 1, stores } = this.#options;
+    const { clusterName, profile, minClusterSize = 1, stores } = this.#options;
     const cluster = this.summary;
     const { addr, protocols } = profile();
-    const { formerCluster, incarnation } = this.#identity;
+    const { name, formerCluster, incarnation } = this.#identity;
     return {
-      name,
+      name: name.value,
       incarnation,
       processId: this.sessions.renewal.processId,
       addr,

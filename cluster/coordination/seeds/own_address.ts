@@ -41,6 +41,6 @@ export async function assertOwnAddress(
   }));
   if (responses.every((response) => response === processId)) return;
   throw new Error(
-    `${addr} is answered by another process: give each worker a port of its own, or correct advertiseAddr`,
+    `${addr} is answered by another process: give each worker a port of its own, or correct advertiseAddr (CK_ADVERTISE)`,
   );
 }

@@ -29,6 +29,7 @@ export interface SeedListOptions {
   readonly seeds: readonly string[];
   readonly discovery?: Discovery | undefined;
   readonly minClusterSize?: number | undefined;
+  readonly isPod?: boolean | undefined;
   /** Finds all `ip:port` of a `name:port`. @default {the system's resolver} */
   readonly resolve?: (seed: string, options: DiscoverOptions) => Promise<readonly string[]>;
   /** Whether this member has a quorum, in which case it refreshes less often. */
@@ -110,6 +111,9 @@ export class SeedList {
     cancel();
     this.#listing = undefined;
     if (this.#stopped) return;
+    for (const source of this.#failing) {
+      if (!failing.has(source)) logger.warn("can look for members again", { source });
+    }
     this.#failing = failing;
     this.#cancel = clock.setTimer(
       hasQuorum() ? WORKING_MS : SEARCHING_MS,
@@ -142,10 +146,12 @@ export class SeedList {
   }
 
   #obstacle(): string | undefined {
-    const { seeds, discovery, minClusterSize } = this.#options;
+    const { seeds, discovery, minClusterSize, isPod } = this.#options;
     const unknown = seeds.find((seed) => this.#isName(seed) && !this.#resolved.has(seed));
     if (unknown !== undefined) {
-      return `cannot resolve ${unknown}. In Kubernetes: a headless Service with publishNotReadyAddresses, or discovery`;
+      return isPod
+        ? `cannot resolve ${unknown}. In Kubernetes: a headless Service with publishNotReadyAddresses, or discovery`
+        : `cannot resolve ${unknown}: start that member, or correct the seeds`;
     }
     if (discovery !== undefined && this.#discovered === undefined) {
       return `waits for the first answer of ${discovery.source}`;

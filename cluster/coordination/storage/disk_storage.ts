@@ -29,6 +29,8 @@ export interface DiskStorageOptions {
   /** A directory for this member only. Created if missing. */
   readonly directory: string;
   readonly name: string;
+  /** Whether the member takes any name that the directory records. */
+  readonly isUnnamed?: boolean;
   readonly clusterName: string;
   /** @default {the machine's own} */
   readonly files?: FileSystem;
@@ -63,7 +65,7 @@ export class DiskStorage implements MemberStorage {
   }
 
   async open(): Promise<MemberIdentity | undefined> {
-    const { directory, name, clusterName } = this.#options;
+    const { directory, name, isUnnamed, clusterName } = this.#options;
     await this.#files.makeDirectory(directory);
     const processes = this.#options.log?.processes;
     this.#lock = await lockDirectory(
@@ -74,7 +76,7 @@ export class DiskStorage implements MemberStorage {
       await this.#readMarkers();
       const file = await this.#memberFiles.read();
       if (file === undefined) return undefined;
-      if (file.name !== name || file.clusterName !== clusterName) {
+      if ((file.name !== name && !isUnnamed) || file.clusterName !== clusterName) {
         throw new Error(
           `Cannot use ${directory} as it must be this member's: it belongs to ${file.name} of the cluster '${file.clusterName}'`,
         );

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import type { AddressMonitor } from "../../coordination/address_monitor.ts";
 import { memberOf } from "../../coordination/core/state.ts";
 import type { PeerMonitor } from "../../coordination/peer_monitor.ts";
 import type { RuntimeContext } from "../runtime_context.ts";
@@ -15,6 +16,7 @@ import { peerProblems } from "./peer_health.ts";
 type HealthSources =
   & RuntimeContext
   & { readonly monitor: PeerMonitor; readonly services: readonly Service[] }
+  & { readonly addressMonitor: Pick<AddressMonitor, "problem"> | undefined }
   & { readonly data: { readonly comparisonProblem: string | undefined } }
   & Readonly<
     Record<"data" | "requests" | "backups", { readonly healthReasons: readonly string[] }>
@@ -33,6 +35,7 @@ export function memberHealth(runtime: HealthSources, isCurrent: boolean): Cluste
     waiting: runtime.strategy.waiting,
     comparisonProblem: runtime.data.comparisonProblem,
     dataProblems: [
+      ...[runtime.addressMonitor?.problem ?? []].flat(),
       ...runtime.data.healthReasons,
       ...runtime.requests.healthReasons,
       ...runtime.backups.healthReasons,

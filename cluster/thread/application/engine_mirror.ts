@@ -108,7 +108,7 @@ export class EngineMirror implements MemberEngine {
     this.status = status;
     this.timing = timingOf(this.leaseMs = status.leaseMs);
     this.#id = `${status.name} ${Math.floor(this.random() * 2 ** 52).toString(36)}`;
-    this.#views = new Views(status.name);
+    this.#views = new Views(() => this.name);
     this.view = this.#views.of(NO_STATE);
     this.leaderships = new MirroredLeaderships(this, shared, control);
     this.monitor = {
@@ -120,6 +120,10 @@ export class EngineMirror implements MemberEngine {
     this.sender = { rateLimiter: new RateLimiter(this.options.provide?.limits) };
     this.cache = new ReadCache(this, shared, this.connect(STORES));
     this.#endpoints.set(STORES.name, this.cache.stores);
+  }
+
+  get name(): string {
+    return this.status.name;
   }
 
   get member(): MemberId {

@@ -226,7 +226,7 @@ export class EngineHost implements Control {
     engineInternalsOf(cluster, "start").onStart((runtime) => {
       runtime.implementations.set(CACHE_SOURCE.name, implement(CACHE_SOURCE, cacheSourceOf));
       this.#application.addMetrics(this.#metrics.add(lifecycle.http.serviceMetrics));
-      this.#feed.attach(lifecycle, cluster.self.name);
+      this.#feed.attach(lifecycle);
       monitor.attach(runtime);
       relayLeaderships(runtime, this.#application, this.#options.shared, "application");
     });

@@ -10,7 +10,6 @@ export class StatusFeed {
   isStale: boolean = true;
   readonly #shared: SharedMemory;
   #lifecycle: LocalLifecycle | undefined;
-  #name = "";
   #state: State = NO_STATE;
   #status = "";
 
@@ -18,9 +17,8 @@ export class StatusFeed {
     this.#shared = shared;
   }
 
-  attach(lifecycle: LocalLifecycle, name: string): void {
+  attach(lifecycle: LocalLifecycle): void {
     this.#lifecycle = lifecycle;
-    this.#name = name;
   }
 
   next(): Omit<EngineMessage, "batch"> | undefined {
@@ -30,7 +28,7 @@ export class StatusFeed {
     const { state, local, data, health, monitor, leaderships, soleReplicas } = runtime!;
     const { member, session, leaseMs, failoverMs, holdsLease, hasQuorum } = local;
     const status: EngineStatus = {
-      name: this.#name,
+      name: runtime!.name,
       addr,
       member,
       session,

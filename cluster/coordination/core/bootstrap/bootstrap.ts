@@ -300,8 +300,10 @@ export class Bootstrap {
     };
     const majorityResponds = !disk && (isSeed || own.cluster !== undefined) &&
       requiredAddrs.filter(responded).length > requiredAddrs.length / 2;
+    const misaddressed = this.#misaddressed(nowMs, probers);
     const unreachable = requiredAddrs.filter((addr) =>
-      !responded(addr) && !(majorityResponds && this.#replies.get(addr)?.refused)
+      !responded(addr) && !(majorityResponds && this.#replies.get(addr)?.refused) &&
+      !misaddressed.some((one) => one.addr === addr)
     );
     const others = this.#survivingClusters(hellos, nowMs);
     const needed = Math.max(
@@ -312,6 +314,7 @@ export class Bootstrap {
     const before = hellos.find((one) => isBefore(one, own));
     this.#waiting = [
       ...this.#obstacle === undefined ? [] : [{ type: "seeds", obstacle: this.#obstacle } as const],
+      ...misaddressed,
       ...unreachable.map((addr) =>
         ({ type: "silent", addr, why: this.#replies.get(addr)?.why }) as const
       ),
@@ -333,6 +336,29 @@ export class Bootstrap {
     const isOld = (addr: string) => (this.#replies.get(addr)?.sentMs ?? -Infinity) < since;
     if (requiredAddrs.some((addr) => addr !== own.addr && isOld(addr))) return [];
     return [{ type: "bootstrap", from: own.cluster?.id }];
+  }
+
+  /**
+   * The running processes that this member cannot reach at their advertised addresses. Their
+   * addresses are not vacant, and its own address is no proof that a process is this one.
+   */
+  #misaddressed(
+    nowMs: number,
+    probers: readonly Hello[],
+  ): readonly Extract<WaitReason, { readonly type: "misaddressed" }>[] {
+    const { hello: own } = this.#local;
+    const claims = new Map<string, string | undefined>();
+    if (probers.some(({ addr }) => addr === own.addr)) claims.set(own.addr, undefined);
+    for (const [via, { hello, sentMs }] of this.#replies) {
+      if (hello === undefined || sentMs < nowMs - BOOTSTRAP_TIMES.responseTtlMs) continue;
+      if (hello.processId === own.processId) continue;
+      const there = this.#replies.get(hello.addr);
+      const isElsewhere = there !== undefined && there.hello?.processId !== hello.processId;
+      if (hello.addr === own.addr || isElsewhere) claims.set(hello.addr, via);
+    }
+    return [...claims].map(([addr, via]) => (
+      { type: "misaddressed", addr, via, isOwn: addr === own.addr }
+    ));
   }
 
   /** Whether the last probe of an address found no process there. */

@@ -69,6 +69,13 @@ export type BootstrapEffect =
 /** What blocks the bootstrap or join. */
 export type WaitReason =
   | { readonly type: "silent"; readonly addr: string; readonly why: string | undefined }
+  /** The process that answers at `via` advertises `addr`, which does not lead to it. */
+  | {
+    readonly type: "misaddressed";
+    readonly addr: string;
+    readonly via: string | undefined;
+    readonly isOwn: boolean;
+  }
   | { readonly type: "few"; readonly seen: readonly string[]; readonly needed: number }
   | { readonly type: "first"; readonly addr: string }
   | { readonly type: "seeds"; readonly obstacle: string }

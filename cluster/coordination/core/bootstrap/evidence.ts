@@ -17,15 +17,15 @@ import { incarnationOf, type MemberId, memberId, nameOf } from "../state.ts";
 
 type Sender = Omit<Hello, "probers" | "seeds">;
 
-/** Whether `a` outranks `b` for a bootstrap: by newest state, then by name. */
+/** Whether `a` outranks `b` for a bootstrap: by newest state, then by name. Two processes never tie. */
 export function isBefore(a: Sender, b: Sender): boolean {
   const order = comparePositions(
     a.cluster?.position ?? NO_POSITION,
     b.cluster?.position ?? NO_POSITION,
   );
-  return order !== 0
-    ? order > 0
-    : compareNames(memberId(a.name, a.incarnation), memberId(b.name, b.incarnation)) < 0;
+  if (order !== 0) return order > 0;
+  const byId = compareNames(memberId(a.name, a.incarnation), memberId(b.name, b.incarnation));
+  return (byId || compareNames(a.processId, b.processId)) < 0;
 }
 
 function newest(id: string, hellos: readonly Sender[]): Sender | undefined {
@@ -53,7 +53,7 @@ export function waitingFor(cluster: string, hellos: readonly Sender[]): WaitReas
   const isElecting = outgoing.length === 0 && 2 * absent(voters).length < voters.length;
   const missing = isElecting ? [] : absent(voters);
   const replaced = missing.flatMap(([id, addr]) =>
-    hellos.some((one) => one.addr === addr) ? id : []
+    hellos.some((one) => one.addr === addr && one.cluster?.id !== cluster) ? id : []
   );
   return { type: "noMajority", cluster, missing, replaced, newest: known.name };
 }

@@ -10,6 +10,7 @@ import { hasFeature } from "../features.ts";
 import {
   incarnationOf,
   type MemberId,
+  memberNamed,
   memberOf,
   type MemberRecord,
   nameOf,
@@ -50,6 +51,24 @@ export function liveHoldersBeside(
 export function displacedIds({ partitions }: State, name: string): readonly MemberId[] {
   const ids = partitions.flatMap(({ displaced = [] }) => displaced.map(({ member }) => member));
   return [...new Set(ids)].filter((id) => nameOf(id) === name);
+}
+
+/**
+ * Whether a directory that a joining member lacks may record its name. The record of a departure does
+ * not say whether that member had one, so it counts wherever directories are in use.
+ */
+export function isNameOfDirectory(
+  state: State,
+  member: MemberId,
+  { disk }: Pick<Profile, "disk">,
+): boolean {
+  const name = nameOf(member);
+  const known = memberNamed(state, name);
+  if (known?.id === member) return false;
+  if (displacedIds(state, name).length > 0) return true;
+  if (known !== undefined) return known.disk !== undefined;
+  return state.departed.some((one) => one.name === name) &&
+    (disk !== undefined || state.members.some((one) => one.disk !== undefined));
 }
 
 /** Cause and remedy, if a new incarnation must not replace a member that is down. */

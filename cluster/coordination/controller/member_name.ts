@@ -1,0 +1,45 @@
+/**
+ * A member's name. A default name is an address, which another container may have had before, so it
+ * is provisional until a directory records a name or a cluster admits the member.
+ *
+ * @module
+ */
+import type { StrategyOptions } from "../strategy.ts";
+
+/** The name of one process. */
+export class MemberName {
+  readonly #options: Pick<StrategyOptions, "name" | "random" | "logger">;
+  #value: string;
+  #isProvisional: boolean;
+
+  constructor(options: Pick<StrategyOptions, "name" | "isUnnamed" | "random" | "logger">) {
+    this.#options = options;
+    this.#value = options.name;
+    this.#isProvisional = options.isUnnamed === true;
+  }
+
+  get value(): string {
+    return this.#value;
+  }
+
+  /** Whether the name may still change. */
+  get isProvisional(): boolean {
+    return this.#isProvisional;
+  }
+
+  /** Makes the name final. @param recorded The name in the member's directory. */
+  keep(recorded: string = this.#value): void {
+    if (this.#isProvisional) this.#value = recorded;
+    this.#isProvisional = false;
+  }
+
+  /** Gives way to a directory that has the default name. A counter could repeat a name that the cluster has forgotten. */
+  addSuffix(): void {
+    if (!this.#isProvisional) return;
+    const { name, random, logger } = this.#options;
+    this.#value = `${name}-${Math.floor(random() * 2 ** 24).toString(16).padStart(6, "0")}`;
+    logger.info("takes another name, as its address names a member with another directory", {
+      name: this.#value,
+    });
+  }
+}
