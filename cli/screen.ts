@@ -35,7 +35,8 @@ export function eventsOf({ events, atMs: nowMs }: Status, max: number): readonly
 }
 
 function summary(
-  { clusterName, self, health, members, partitions, coordination, inventory }: Status,
+  { clusterName, self, health, members, partitions, coordination, inventory, warnings = [] }:
+    Status,
 ): string[] {
   const up = members.filter(({ state }) => state !== "down").length;
   const facts = [
@@ -47,7 +48,9 @@ function summary(
   const verdict = colorize(health.status, toneOf(health.status));
   return [
     `${printable(clusterName)} is ${verdict}: ${printable(facts.join(", "))}`,
-    ...[...health.reasons, ...kindNoticesOf(inventory)].map((line) => printable(`  ${line}`)),
+    ...[...health.reasons, ...warnings, ...kindNoticesOf(inventory)].map((line) =>
+      printable(`  ${line}`)
+    ),
   ];
 }
 

@@ -25,7 +25,7 @@ const SLOW: readonly RegExp[] = [
   /^gossip\/(swim\/wire\/msgpack|scuttlebutt\/(tests\/lifecycle|wire\/codec))_test/,
   /\/objects\/tests\/(alarms|lifecycle|member|slow_handlers|sockets|storage)_test/,
   /\/jobs\/api\/(cron|gaps|guarantees|lock_failover)_test/,
-  /\/coordination\/(etcd\/manual|etcd\/client\/gateway|postgres\/url_pool|placement\/plan_laws)_test/,
+  /\/coordination\/(etcd\/manual|etcd\/client\/gateway|postgres\/(privileges|url_pool)|placement\/plan_laws)_test/,
   /^gossip\/swim\/tests\/scenarios_test/,
   /^tests\/(growth|security)\//,
   /^cluster\/(member\/(monitoring\/inventory|operator)\/|thread\/surroundings_test)/,

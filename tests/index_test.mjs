@@ -59,6 +59,7 @@ import "../cluster/coordination/core/sessions/state_watchdog_test.ts";
 import "../cluster/coordination/core/timing_test.ts";
 import "../cluster/coordination/core/versions_test.ts";
 import "../cluster/coordination/etcd/client/mirror_test.ts";
+import "../cluster/coordination/external/access_audit_test.ts";
 import "../cluster/coordination/external/adaptive_timeout_test.ts";
 import "../cluster/coordination/external/core/admission_test.ts";
 import "../cluster/coordination/external/core/history_test.ts";
@@ -551,6 +552,7 @@ for (
     "cluster/coordination/placement/plan_laws_test.ts",
     "cluster/coordination/postgres/faults_test.ts",
     "cluster/coordination/postgres/postgres_test.ts",
+    "cluster/coordination/postgres/privileges_test.ts",
     "cluster/coordination/postgres/url_pool_test.ts",
     "cluster/coordination/raft/original_test.ts",
     "cluster/http/api_test.ts",

@@ -158,6 +158,8 @@ export interface Strategy {
   readonly controller: ControllerInfo | undefined;
   /** What this member waits for; one line each. */
   readonly waiting: readonly string[];
+  /** The ways in which public roles can access the cluster in its external service; one line each. */
+  readonly exposures?: readonly string[];
   /** Describes a loss of quorum, if its cause is not a missing majority of members. */
   readonly outage?: string | undefined;
   /** Why the cluster refuses this member, with the remedy. */

@@ -19,6 +19,7 @@ import { MemberSession } from "../controller/session.ts";
 import type { ControllerInfo, Durability, Strategy } from "../strategy.ts";
 import { JsonRpc } from "../../../transport/rpc/json/json_rpc.ts";
 import { SecretError } from "../../../transport/rpc/secret.ts";
+import { AccessAudit } from "./access_audit.ts";
 import { holderOf } from "./controller_key.ts";
 import { compareHistory } from "./core/history.ts";
 import { withoutSettings } from "./document.ts";
@@ -54,6 +55,7 @@ export class ExternalStrategy extends SessionStrategy implements Strategy {
   readonly #controller: ExternalControllerClient;
   protected readonly sessions: MemberSession;
   readonly #warnings: ProblemWarnings;
+  readonly #audit: AccessAudit;
   #holder: string | undefined;
   #ledSinceMs = 0;
   #lastHealth = "";
@@ -100,6 +102,7 @@ export class ExternalStrategy extends SessionStrategy implements Strategy {
     this.#controller = controller;
     this.sessions = new MemberSession({ ...options, turns, identity: localState, controller });
     this.#warnings = new ProblemWarnings(options.logger, service.name);
+    this.#audit = new AccessAudit(options.keyValue, options.logger);
   }
 
   get member(): MemberId {
@@ -144,6 +147,10 @@ export class ExternalStrategy extends SessionStrategy implements Strategy {
 
   get waiting(): readonly string[] {
     return this.#problems().map(({ text }) => text);
+  }
+
+  get exposures(): readonly string[] {
+    return this.#audit.findings;
   }
 
   start(signal?: AbortSignal): Promise<void> {
@@ -245,6 +252,8 @@ export class ExternalStrategy extends SessionStrategy implements Strategy {
       void session.transition(() => session.join([holder.addr]));
     }
     this.#warnings.tick(this.#problems(), clock.now());
+    // The tables exist once this member has a session.
+    if (this.session > 0) this.#audit.tick(clock.now())?.catch(this.#options.fail);
     const health = `${this.hasQuorum} ${this.stalled}`;
     if (health === this.#lastHealth) return;
     this.#lastHealth = health;

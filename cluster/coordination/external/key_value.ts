@@ -79,6 +79,8 @@ export interface KeyValue {
   mirror(options: MirrorOptions): Mirror;
   /** The names of up to `limit` other clusters that are stored in the same place. */
   otherClusters?(limit: number): Promise<readonly string[]>;
+  /** The ways in which public roles can access the cluster's keys or data, each with its remedy. */
+  exposures?(): Promise<readonly string[]>;
   /** Call latencies, by operation. */
   readonly operations: ReadonlyMap<string, Durations>;
   /** Releases its connections. */

@@ -34,7 +34,7 @@ import type {
 } from "../core/persistence/partition_storage.ts";
 import { fromAscii, toAscii } from "./ascii.ts";
 import type { Statement } from "./pipeline.ts";
-import { endOf, LOCK_CREATION } from "./statements.ts";
+import { endOf } from "./statements.ts";
 
 export const DATA_FORMAT = 1;
 export const PAGE_ROWS = 4_096;
@@ -57,13 +57,9 @@ const USE_GENERIC_PLAN: Statement = [
   `SELECT ${INDEX_SETTINGS}, set_config('plan_cache_mode', 'force_generic_plan', true)`,
 ];
 
-/** Creates the table if it is missing. The free space lets updates stay in their page, without index changes. */
-export function createDataTable(table: string): readonly Statement[] {
-  return [LOCK_CREATION, [
-    `CREATE TABLE IF NOT EXISTS ${table} (id text COLLATE "C" PRIMARY KEY, key text, value text,
-      position bigint, expires_ms bigint, epoch bigint, revision bigint) WITH (fillfactor = 70)`,
-  ]];
-}
+/** The definition of the table. The free space lets updates stay in their page, without index changes. */
+export const DATA_TABLE_DEFINITION = `(id text COLLATE "C" PRIMARY KEY, key text, value text,
+  position bigint, expires_ms bigint, epoch bigint, revision bigint) WITH (fillfactor = 70)`;
 
 /** Returns the table's `format`, if it has been written to, and whether the role `may_write`. */
 export function inspectDataTable(table: string): readonly Statement[] {

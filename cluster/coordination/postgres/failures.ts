@@ -66,7 +66,7 @@ const KNOWN: readonly (readonly [detail: RegExp, reason: KeyValueFailure, meanin
     "refused",
     "denies access: grant CREATE on the schema, or create TABLE and grant SELECT, INSERT, UPDATE and DELETE on it",
   ],
-  [/^(42P07|42710|23505)/, "away", "is creating TABLE in another session"],
+  [/^(42710|23505)/, "away", "is creating TABLE in another session"],
   [/^(42|23502)/, "refused", "has a table TABLE with other columns: choose another 'table'"],
   [
     /ALTNAME|not valid for|NotValidForName/i,
@@ -118,6 +118,11 @@ export function postgresError(error: unknown, table: string, hasUrl = true): Key
 /** Whether a statement failed because the table does not exist. */
 export function isMissingTable(error: unknown): boolean {
   return Object(error).code === "42P01";
+}
+
+/** Whether a table could not be created because it exists. */
+export function isDuplicateTable(error: unknown): boolean {
+  return Object(error).code === "42P07";
 }
 
 /** Whether the server cancelled a statement that was slow or waited for a lock. */

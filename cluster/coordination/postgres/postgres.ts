@@ -32,8 +32,9 @@ export interface PostgresOptions {
   readonly pool: PostgresPool;
   /**
    * `name` or `schema.name`, of letters, digits and underscores, and case-sensitive. The table is
-   * created if it is missing. Clusters with different names can share it. Without a schema, a member
-   * uses the table that holds its cluster, or else the role's default `search_path`.
+   * created if it is missing, without grants to `PUBLIC`, `anon` or `authenticated`. Clusters with
+   * different names can share it. Without a schema, a member uses the table that holds its cluster, or
+   * else the role's default `search_path`.
    *
    * @default {"ck_cluster"}
    */
@@ -164,7 +165,14 @@ export function postgres(options: PostgresOptions | PostgresUrlOptions): Coordin
         const { name, isUnnamed = false, clusterName, clock, logger } = strategyOptions;
         if (isShared) logger.warn(SHARED_POOL);
         const keys = keysOf("", clusterName);
-        const keyValue = new PostgresKeyValue({ pool, table, prefix: keys.prefix, clock, leaseMs });
+        const keyValue = new PostgresKeyValue({
+          pool,
+          table,
+          prefix: keys.prefix,
+          persists: persist,
+          clock,
+          leaseMs,
+        });
         return new ExternalStrategy({
           ...strategyOptions,
           leaseMs,

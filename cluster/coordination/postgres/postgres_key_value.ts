@@ -18,13 +18,19 @@ import {
   type Swap,
 } from "../external/key_value.ts";
 import { Connection, ConnectTimeout, type ServerCheck } from "./connection.ts";
-import { isMissingTable, isServerTimeout, postgresError } from "./failures.ts";
+import { isDuplicateTable, isMissingTable, isServerTimeout, postgresError } from "./failures.ts";
 import type { Connector } from "./connector.ts";
 import { locate } from "./location.ts";
 import type { Fields, Statement } from "./pipeline.ts";
 import { PollingMirror, type Row, type Summary } from "./polling_mirror.ts";
 import { isPgPool, type PostgresPool } from "./pool.ts";
 import { PrivateConnector } from "./private_connector.ts";
+import {
+  createPrivateTable,
+  describeGrants,
+  EXISTING_API_ROLES,
+  publicGrants,
+} from "./privileges.ts";
 import { SharedConnector } from "./shared_connector.ts";
 import {
   END_TRUNCATED_TRANSACTIONS,
@@ -34,6 +40,7 @@ import {
   prelude,
   slowTransactions,
   Statements,
+  TABLE_DEFINITION,
 } from "./statements.ts";
 import { type Timing, timingOf } from "../core/timing.ts";
 
@@ -43,6 +50,8 @@ export interface PostgresKeyValueOptions {
   readonly table: string;
   /** The prefix of the cluster's keys, by which its table is recognized. @default {"/"} */
   readonly prefix?: string;
+  /** Whether the member uses the table of persisted partitions. @default {false} */
+  readonly persists?: boolean;
   readonly clock: Clock;
   readonly leaseMs: number;
 }
@@ -53,6 +62,8 @@ type Operation = "get" | "poll" | "load" | "swap" | "create" | DataOperation;
 
 interface Table {
   readonly statements: Statements;
+  /** The quoted name of the table of keys. */
+  readonly keyTable: string;
   /** The quoted name of the table of persisted partitions. */
   readonly dataTable: string;
   readonly role: string | undefined;
@@ -149,7 +160,8 @@ export class PostgresKeyValue implements KeyValue {
     const build = (sql: Statements): readonly Statement[] => sql.swap(swap, stamp);
     let rows = await this.#query("swap", build, signal);
     if (rows === undefined && swap.expected === undefined) {
-      await this.#query("create", (sql) => sql.create(), signal);
+      const { keyTable, role } = await this.#located();
+      await this.#create("create", keyTable, TABLE_DEFINITION, role, signal);
       rows = await this.#query("swap", build, signal);
     }
     return sameValue(valueOf(rows?.[0]), swap.value);
@@ -162,6 +174,12 @@ export class PostgresKeyValue implements KeyValue {
       .filter((name) => `/${name}/` !== this.#options.prefix)
       .slice(0, limit)
       .map(decodeURIComponent);
+  }
+
+  async exposures(): Promise<readonly string[]> {
+    const { keyTable, dataTable, role } = await this.#located();
+    const statements = publicGrants(keyTable, this.#options.persists ? dataTable : null);
+    return describeGrants(await this.#send("get", statements, role, undefined) ?? []);
   }
 
   mirror(options: MirrorOptions): Mirror {
@@ -209,9 +227,26 @@ export class PostgresKeyValue implements KeyValue {
     return await this.#send(op, build(dataTable), role, undefined);
   }
 
+  /** Creates that table, unless another member just has. */
+  async createDataTable(definition: string): Promise<void> {
+    const { dataTable, role } = await this.#located();
+    await this.#create("data_open", dataTable, definition, role, undefined);
+  }
+
   close(): void {
     for (const { connection } of Object.values(this.#lanes)) connection.close();
     this.#options.pool.off("error", this.#ignore);
+  }
+
+  async #create(
+    op: Operation,
+    table: string,
+    definition: string,
+    role: string | undefined,
+    signal: AbortSignal | undefined,
+  ): Promise<void> {
+    const apiRoles = await this.#send(op, EXISTING_API_ROLES, role, signal) ?? [];
+    await this.#send(op, createPrivateTable(table, definition, apiRoles), role, signal);
   }
 
   async #query(
@@ -244,8 +279,9 @@ export class PostgresKeyValue implements KeyValue {
     const { inheritedRole } = this.#lanes.read.connection;
     const { schema, role } = await locate({ table, prefix, inheritedRole, query });
     const name = table.split(".").at(-1)!;
+    const keyTable = `${identifier(schema)}.${identifier(name)}`;
     const dataTable = `${identifier(schema)}.${identifier(name + DATA_SUFFIX)}`;
-    return { statements: new Statements(schema, name), dataTable, role };
+    return { statements: new Statements(schema, name), keyTable, dataTable, role };
   }
 
   /** @returns The rows of the last statement, or `undefined` if the table is missing. */
@@ -290,6 +326,7 @@ export class PostgresKeyValue implements KeyValue {
       return results.at(-1)!;
     } catch (error) {
       signal?.throwIfAborted();
+      if (isDuplicateTable(error)) return []; // another member was first
       if (isMissingTable(error)) {
         await this.#send(op, [], role, signal); // the error hides whether this is a standby
         return undefined;

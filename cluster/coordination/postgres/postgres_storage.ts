@@ -14,8 +14,8 @@ import type {
 import { KeyValueError } from "../external/key_value.ts";
 import { fromAscii } from "./ascii.ts";
 import {
-  createDataTable,
   DATA_FORMAT,
+  DATA_TABLE_DEFINITION,
   DataStatements,
   inspectDataTable,
   PAGE_BYTES,
@@ -48,7 +48,7 @@ export class PostgresStorage implements PartitionStorage {
   async open(): Promise<void> {
     const database = this.#database;
     const [found] = await database.queryData("data_open", inspectDataTable) ?? [];
-    if (found === undefined) return void await database.queryData("data_open", createDataTable);
+    if (found === undefined) return await database.createDataTable(DATA_TABLE_DEFINITION);
     if (Number(found.format ?? DATA_FORMAT) !== DATA_FORMAT) {
       throw new KeyValueError(
         "refused",

@@ -86,10 +86,9 @@ export function slowTransactions(ageMs: number): readonly Statement[] {
   ]];
 }
 
-/** Serializes members that create a table together, as `IF NOT EXISTS` does not. */
-export const LOCK_CREATION: Statement = [
-  "SELECT pg_advisory_xact_lock(hashtext('@ck/cluster'), hashtext('create table'))",
-];
+/** The definition of the table. */
+export const TABLE_DEFINITION =
+  '(key text COLLATE "C" PRIMARY KEY, value bytea NOT NULL, stamp bigint NOT NULL)';
 
 /** Between two heartbeats only the count at the end changes, which is within so many characters of Base64. */
 export const HEARTBEAT_TAIL_LENGTH = 16;
@@ -103,11 +102,6 @@ export class Statements {
 
   constructor(schema: string, name: string) {
     this.#table = `${identifier(schema)}.${identifier(name)}`;
-  }
-
-  create(): readonly Statement[] {
-    return [LOCK_CREATION, [`CREATE TABLE IF NOT EXISTS ${this.#table}
-        (key text COLLATE "C" PRIMARY KEY, value bytea NOT NULL, stamp bigint NOT NULL)`]];
   }
 
   /** Returns no row if the key is missing, and its `value` unless it has the stamp `known`. */

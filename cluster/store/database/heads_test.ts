@@ -5,7 +5,10 @@ import { decodeHeader } from "../core/database/header.ts";
 import { eventually } from "../../coordination/etcd/client/_harness.ts";
 import { needsPostgres, startPostgres } from "../../coordination/postgres/_harness.ts";
 import { ReleasedStatements } from "../../coordination/postgres/_harness_released.ts";
-import { createDataTable, DataStatements } from "../../coordination/postgres/data_statements.ts";
+import {
+  DATA_TABLE_DEFINITION,
+  DataStatements,
+} from "../../coordination/postgres/data_statements.ts";
 import { runTransaction } from "../../coordination/postgres/pipeline.ts";
 
 const KINDS = ["0.7.0", "in place", "moving"];
@@ -56,7 +59,7 @@ describe("the heads in a real PostgreSQL", needsPostgres(), () => {
   async function open() {
     const server = await (shared ??= startPostgres());
     const [pool, table, clients] = [await server.pool(), `t${++tables}`, []];
-    for (const [text] of createDataTable(table)) await pool.query(text);
+    await pool.query(`CREATE TABLE ${table} ${DATA_TABLE_DEFINITION}`);
     const sql = async (text) => (await pool.query(text.replaceAll("DATA", table))).rows;
     return {
       table,
