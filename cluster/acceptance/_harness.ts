@@ -19,6 +19,7 @@ import { EVENT_TYPES } from "../member/monitoring/event_map.ts";
 import { SimNetwork } from "../coordination/memory/network.ts";
 import { SimProcess } from "../coordination/memory/process.ts";
 import { VirtualTime } from "../coordination/memory/virtual_time.ts";
+import { rerouted } from "../start/rerouted.ts";
 import { withThread } from "../thread/join.ts";
 
 preloadRuntime(runtimeModule);
@@ -29,6 +30,10 @@ export interface StartOptions extends Partial<ClusterOptions> {
   readonly seeds?: readonly string[];
   /** Another machine than that of its name. */
   readonly on?: string;
+  /** The address that it advertises, if that is not its machine's. @default {no check runs} */
+  readonly advertises?: string;
+  /** Whether its name only identifies its disk in the test. */
+  readonly isUnnamed?: boolean;
   readonly disk?: boolean;
   /** Whether it runs `gossip()` in place of `raft()`. */
   readonly gossips?: boolean;
@@ -65,6 +70,12 @@ export function assertSays({ cluster, log }: Running, text: RegExp): void {
   for (const lines of [cluster.health.reasons, log]) {
     assert(lines.some((line) => text.test(line)), `${text} is not in: ${lines.join("\n")}`);
   }
+}
+
+/** As in a container, the advertised address leads to the member itself. */
+function withLocalAddress(transport, advertised, addr) {
+  if (advertised === undefined) return transport;
+  return rerouted(transport, (to) => to === advertised ? addr : to);
 }
 
 /** The machines. Several names are given as one text: `abc`. */
@@ -159,6 +170,8 @@ export class Machines {
     const {
       seeds = [..."abc"].map(addrOf),
       on = name,
+      advertises,
+      isUnnamed = false,
       disk = false,
       gossips = false,
       thread = false,
@@ -186,7 +199,7 @@ export class Machines {
       void log.push(fields ? `${message} ${JSON.stringify(fields)}` : message);
     let strategy: RaftStrategy;
     const settings: ClusterOptions = {
-      name,
+      ...!isUnnamed && { name },
       advertiseAddr: addr,
       partitions: 12,
       logger: { debug: () => {}, info: () => {}, warn: write, error: write },
@@ -200,10 +213,11 @@ export class Machines {
               : new RaftStrategy({ ...around, leaseMs: 2_500, ...kept, ...raft })
           ),
         simulatedHost: () => ({
-          name,
-          addr,
+          name: isUnnamed ? advertises ?? addr : name,
+          addr: advertises ?? addr,
+          checksAddress: advertises !== undefined,
           seeds,
-          transport: this.network.transport(addr, sim),
+          transport: withLocalAddress(this.network.transport(addr, sim), advertises, addr),
           clock: sim.clock,
           wallMs: () => sim.wallMs(),
           random: this.#streams.named(`start ${++this.#starts}`),
