@@ -24,6 +24,7 @@ import {
   fail,
   hooksOf,
   integer,
+  integerVariable,
   listenersOf,
   memberOptions,
   providerOf,
@@ -35,6 +36,8 @@ import type { MemberOptions, ResolvedOptions } from "./member/resolved_options.t
 import { MAX_PROTOCOL } from "./coordination/core/levels.ts";
 import type { Encryption } from "../kit/secrets.ts";
 import { timingOf } from "./coordination/core/timing.ts";
+
+const MAX_BOOTSTRAP_SIZE = 1_000;
 
 /** Options of a `Cluster`. */
 export interface ClusterOptions extends MemberOptions {
@@ -48,7 +51,10 @@ export interface ClusterOptions extends MemberOptions {
   readonly coordination?: Coordination;
   /** Discovers members in addition to the seeds. Needs `minClusterSize`. */
   readonly discovery?: Discovery;
-  /** How many members `discovery` must find to bootstrap a cluster: the number that start together. 1 to 1,000. */
+  /**
+   * How many members must find each other to bootstrap a cluster: the number that start together. It is required with
+   * `discovery`, and with a seed whose DNS name has several addresses. 1 to 1,000. @default {CK_MIN_CLUSTER_SIZE} or none
+   */
   readonly minClusterSize?: number;
   /** The partition count, fixed at bootstrap. A member with another count is rejected. 1 to 4,096. @default {64} or the cluster's value */
   readonly partitions?: number;
@@ -203,7 +209,10 @@ export function resolveOptions(options: ClusterOptions): ResolvedOptions {
       fail("advertiseAddr", rule, options.advertiseAddr);
     }
   }
-  const { discovery, minClusterSize, tls, logger } = options;
+  const { discovery, tls, logger } = options;
+  const minClusterSize = options.minClusterSize === undefined
+    ? integerVariable("CK_MIN_CLUSTER_SIZE", variable("CK_MIN_CLUSTER_SIZE"), 1, MAX_BOOTSTRAP_SIZE)
+    : integer("minClusterSize", options.minClusterSize, 1, MAX_BOOTSTRAP_SIZE);
   if (discovery !== undefined && typeof discovery?.discover !== "function") {
     fail("discovery", "must have the method discover", discovery);
   }
@@ -255,9 +264,7 @@ export function resolveOptions(options: ClusterOptions): ResolvedOptions {
     advertiseAddr: options.advertiseAddr,
     coordination,
     discovery,
-    minClusterSize: minClusterSize === undefined
-      ? undefined
-      : integer("minClusterSize", minClusterSize, 1, 1_000),
+    minClusterSize,
     partitions: options.partitions === undefined
       ? undefined
       : integer("partitions", options.partitions, 1, 4_096),

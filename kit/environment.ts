@@ -30,6 +30,7 @@ export type MemberVariable =
   | "CK_MEMBER"
   | "CK_DIR"
   | "CK_SEEDS"
+  | "CK_MIN_CLUSTER_SIZE"
   | "CK_SECRET"
   | "CK_ACCEPTED_SECRETS"
   | "CK_ENCRYPTION";

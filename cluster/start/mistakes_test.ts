@@ -2,6 +2,8 @@
 import { assertEquals, assertMatch, assertRejects, assertThrows } from "@std/assert";
 import process from "node:process";
 import { describe, it } from "node:test";
+import { staticPeers } from "../../discovery/mod.ts";
+import { resolveOptions } from "../options.ts";
 import { channel, queue } from "../services/messaging.ts";
 import { Cluster, gossip, memory, postgres, raft } from "../../mod.ts";
 import { exclusive, objects, once } from "../services/objects/mod.ts";
@@ -55,6 +57,7 @@ describe("a starting member", needs("net", "read", "write", "run", "env", "sys")
     const env = {
       CK_SEED: "a:1",
       CK_DRI: "d",
+      CK_MIN_CLUSTERSIZE: "3",
       CK_API_KEY: "k",
       CK_SECRET: SECRET,
       CK_SECRETS: "s",
@@ -64,8 +67,38 @@ describe("a starting member", needs("net", "read", "write", "run", "env", "sys")
     for (const output of await Promise.all([run([], env, runtime), run(["thread"], env)])) {
       assertEquals(output.match(/"CK_\w+" is ignored.*/g)?.sort(), [
         '"CK_DRI" is ignored: did you mean CK_DIR?',
+        '"CK_MIN_CLUSTERSIZE" is ignored: did you mean CK_MIN_CLUSTER_SIZE?',
         '"CK_SEED" is ignored: did you mean CK_SEEDS?',
       ], output);
+    }
+  });
+
+  it("waits for CK_MIN_CLUSTER_SIZE members, also with a thread", SLOW, async () => {
+    const file = new URL("./testdata/mistakes_main.ts", import.meta.url);
+    for (const args of [[], ["thread"]]) {
+      const env = { CK_MIN_CLUSTER_SIZE: "2" };
+      await using member = new Program([...thisRuntime(), file, ...args], { env });
+      await member.writes("err", "1 of 2 members");
+    }
+  });
+
+  it("takes CK_MIN_CLUSTER_SIZE if it is an integer in range, and the option is unset", () => {
+    const sizeOf = (value, options = {}) => {
+      process.env.CK_MIN_CLUSTER_SIZE = value;
+      try {
+        return resolveOptions({ advertiseAddr: ":1", ...options }).minClusterSize;
+      } finally {
+        delete process.env.CK_MIN_CLUSTER_SIZE;
+      }
+    };
+    assertEquals(["1", "3\n", "1000", ""].map((value) => sizeOf(value)), [1, 3, 1_000, undefined]);
+    assertEquals(sizeOf("3", { discovery: staticPeers([]) }), 3);
+    assertEquals(sizeOf("three", { minClusterSize: 2 }), 2);
+    assertEquals(sizeOf("3", { coordination: memory() }), undefined);
+    const rule = "'CK_MIN_CLUSTER_SIZE' must be an integer from 1 to 1000";
+    for (const value of ["0", "1001"]) assertThrows(() => sizeOf(value), RangeError, rule);
+    for (const value of ["three", "2.5", "-1", "0x3", "1e2", " "]) {
+      assertThrows(() => sizeOf(value), TypeError, rule);
     }
   });
 

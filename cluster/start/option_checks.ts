@@ -140,6 +140,17 @@ export function integer(option: string, value: unknown, min: number, max: number
   return value as number;
 }
 
+/** Parses a variable's decimal digits. `Number()` alone would also accept `0x3` and `1e2`. */
+export function integerVariable(
+  name: string,
+  value: string | undefined,
+  min: number,
+  max: number,
+): number | undefined {
+  if (value === undefined) return undefined;
+  return integer(name, /^\s*\d+\s*$/.test(value) ? Number(value) : value, min, max);
+}
+
 export function fail(option: string, rule: string, value: unknown, hint: string = ""): never {
   const Class = typeof value === "number" ? RangeError : TypeError;
   throw new Class(

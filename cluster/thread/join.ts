@@ -105,7 +105,7 @@ function configOf(
   maxBlockMs: number,
 ): EngineConfig {
   const { hooks, provide, discovery, tls } = resolved;
-  const { name, clusterName, secret, acceptedSecrets, encryption, hash } = resolved;
+  const { name, clusterName, secret, acceptedSecrets, encryption, hash, minClusterSize } = resolved;
   const local = [
     "coordination",
     "hooks",
@@ -123,6 +123,7 @@ function configOf(
       ...Object.fromEntries(Object.entries(options).filter(([name]) => !local.includes(name))),
       ...{ name, clusterName, secret, acceptedSecrets, encryption },
       ...(hash !== undefined && { hash }),
+      ...(minClusterSize !== undefined && { minClusterSize }),
       ...(options.logger === false && { logger: false }),
     },
     hooks: (["partitionAssigned", "partitionUnassigned", "leaderElected"] as const).filter((name) =>

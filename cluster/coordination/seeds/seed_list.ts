@@ -159,7 +159,7 @@ export class SeedList {
     const [many] = this.#many;
     return many === undefined || minClusterSize !== undefined
       ? undefined
-      : `${many} may stand for several members: set minClusterSize to how many start together, 1 for one`;
+      : `${many} may stand for several members: set minClusterSize or CK_MIN_CLUSTER_SIZE to how many start together, 1 for one`;
   }
 
   #isName(seed: string): boolean {
