@@ -58,6 +58,7 @@ describe("advertised addresses", () => {
     const d = machines.start("d", { advertises: BRIDGE });
     await machines.advance(30_000);
     assertSays(d, UNREACHED);
+    assertSays(d, /receives no updates.*can connect to 172\.17\.0\.2:1 \(a firewall.*MTU/);
     for (const name of "abc") assertLacks(machines.of(name).log.join("\n"), /CK_ADVERTISE/);
   });
 

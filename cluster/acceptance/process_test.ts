@@ -69,6 +69,23 @@ describe("a member on a real machine", PROCESSES, () => {
     },
   );
 
+  it("a seed at a web server's port is called that first", async () => {
+    await using web = await listen({ hostname: "127.0.0.1", port: 0, fetch: new Hono().fetch });
+    const abort = new AbortController();
+    const warn = (line) => line.startsWith("waits") && abort.abort(new Error(line));
+    await assertRejects(
+      () =>
+        Cluster.join({
+          listen: "127.0.0.1:0",
+          seeds: [web.addr],
+          logger: { ...logger, warn },
+          signal: abort.signal,
+        }),
+      Error,
+      `${web.addr} answered 404, so it is probably a web server's port`,
+    );
+  });
+
   it("workers that share a port are refused", async () => {
     let requests = 0;
     const apps = [new Hono(), new Hono()];

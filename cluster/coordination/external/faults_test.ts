@@ -1,5 +1,7 @@
 // @ts-nocheck: test code
 import { assert, assertEquals, assertRejects } from "@std/assert";
+import { mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
 import { after, describe } from "node:test";
 import { ClusterError, etcd, postgres } from "../../../mod.ts";
 import {
@@ -72,6 +74,33 @@ for (const { strategy, needs, start, optionsOf, pinned, drop, copy } of SERVICES
         await using members = new Members(await optionsOf(server, place), strategy);
         await run(members, server, place);
       });
+
+    it("an unnamed newcomer at a stopped member's address leaves that member its name", async (members) => {
+      const root = await mkdtemp(`${tmpdir()}/names-`);
+      await using _root = {
+        [Symbol.asyncDispose]: () => members.close().then(() => rm(root, { recursive: true })),
+      };
+      const listen = `127.0.0.1:${await listenablePorts(1)}`;
+      const join = (volume, listen) =>
+        members.join(undefined, { listen, partitions: 2 }, { dir: `${root}/${volume}` });
+      const first = await join("owner", listen);
+      await first.store("orders").set("1", "paid");
+      await first.close();
+      const joining = join("newcomer", listen);
+      await members.logged(/takes another name/);
+      const [owner, newcomer] = await Promise.all([join("owner", "127.0.0.1:0"), joining]);
+      assertEquals(owner.self.name, listen);
+      assert(newcomer.self.name.startsWith(`${listen}-`), newcomer.self.name);
+      assertEquals(await newcomer.store("orders").get("1"), "paid");
+    });
+
+    it("a member that the controller cannot dial names its address", async (members) => {
+      await members.join("a", { partitions: 2 });
+      const options = await unreachable();
+      members.join("b", options);
+      const line = await members.logged(/^b: a peer does not reach this member/);
+      assert(line.includes(`${options.advertiseAddr}, as the connection is refused`), line);
+    });
 
     it("a running cluster refuses another secret without a connection, and a stopped one admits it", async (members) => {
       const a = await members.join("a", await unreachable("old"), { leaseMs: 10_000 });
