@@ -78,9 +78,12 @@ describe("bootstrap", () => {
     const machines = new Machines({ ...byName(() => listed), minClusterSize: 3 });
     const a = machines.start("a");
     await machines.advance(3_000);
-    assertSays(a, /^cannot resolve app:1. In Kubernetes/);
+    assertSays(a, /^cannot resolve app:1: start that member, or correct the seeds$/);
+    const b = machines.start("b", { raft: { ...byName(() => listed).raft, isPod: true } });
+    await machines.advance(3_000);
+    assertSays(b, /^cannot resolve app:1. In Kubernetes/);
     listed = "ab";
-    const b = machines.start("b");
+    await machines.advance(28_000);
     await machines.advance(3_000);
     assertSays(b, /^sees 2 of 3 members that a new cluster needs/);
     listed = "abc";

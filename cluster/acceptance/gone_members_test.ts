@@ -16,7 +16,7 @@ async function increment(machines, { cluster }, { to, keys = KEYS, withinMs = 10
 }
 
 /** A cluster with data, whose discovery lists the members in `platform.names`. */
-async function discovered(names) {
+async function discovered(names, options) {
   const platform = {
     names,
     source: "the platform",
@@ -26,6 +26,7 @@ async function discovered(names) {
     seeds: [],
     discovery: platform,
     minClusterSize: 1,
+    ...options,
   });
   await increment(machines, machines.of("a"), { to: 1 });
   return { machines, platform };
@@ -70,7 +71,7 @@ describe("after a re-bootstrap", () => {
   }
 
   it("pods of a lost node are waited for until they are deleted, as the log advises", async () => {
-    const { machines, platform } = await discovered("abc");
+    const { machines, platform } = await discovered("abc", { raft: { isPod: true } });
     const a = machines.of("a");
     machines.split("bc");
     machines.kill("bc");

@@ -104,7 +104,7 @@ describe("gossip() over HTTP/2", needs("net", "read", "env", "sys"), () => {
     const started = cluster.start([`127.0.0.1:${nobody}`]);
     assertMatch(
       await said.promise,
-      new RegExp(`^waits for 127.0.0.1:${nobody}, .* recover\\(\\)$`),
+      new RegExp(`^waits for 127.0.0.1:${nobody}, where no member responds: start one$`),
     );
     assertEquals([cluster.health.ready, cluster.health.reasons.length > 0], [false, true]);
     await cluster.recover();

@@ -22,6 +22,14 @@ describe("startStep", () => {
     ]]);
   });
 
+  it("logs the end of a step that it has named", async () => {
+    const { warnings, clock, done, result } = step();
+    clock.run(12_000);
+    done.resolve();
+    await result;
+    assertEquals(warnings.slice(1), [[12_000, "the start has finished loading modules"]]);
+  });
+
   it("cancels its timer when the step ends", async () => {
     const { warnings, clock, done, result } = step();
     done.reject(new Error("failed"));
