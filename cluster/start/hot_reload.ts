@@ -10,6 +10,8 @@ import { systemClock } from "../../kit/clock.ts";
 import { within } from "../../kit/scheduling/clock_waits.ts";
 import { wordOf } from "../../kit/pure/words.ts";
 import type { ClusterAdmin } from "../member/cluster_access.ts";
+import { replacementOf } from "../member/handles/replacement.ts";
+import { internalsOf } from "../member/internals.ts";
 import type { CloseOptions } from "../member/shutdown/request_drain.ts";
 import type { ResolvedOptions } from "../member/resolved_options.ts";
 import { startStep } from "./start_step.ts";
@@ -127,6 +129,7 @@ export class AddressClaim {
   readonly #vacate: Vacate = async () => {
     const occupant = await this.#occupant.promise;
     if (this.hasData) await within(systemClock(), SETTLE_TIMEOUT_MS, this.#settled.promise);
+    if (occupant !== undefined) replacementOf(internalsOf(occupant.cluster, "reload")).abort();
     if (occupant === undefined || !this.#hasOnlyReplicas(occupant)) {
       await occupant?.close({});
       return this.#inherited;

@@ -1,7 +1,7 @@
 // @ts-nocheck: test code
 import { assertEquals, assertRejects } from "@std/assert";
 import { describe, it } from "node:test";
-import { queue } from "../services/messaging.ts";
+import { channel, queue } from "../services/messaging.ts";
 import { Cluster, listen } from "../../mod.ts";
 import { objects } from "../services/objects/mod.ts";
 import { freePorts } from "../../tests/_free_ports.ts";
@@ -51,6 +51,47 @@ describe("a hot reload", needs("net", "read", "write", "env", "sys"), () => {
     }
     await cluster.close();
   });
+
+  for (const kind of ["joined", "threaded", "mounted"]) {
+    it(
+      `tells each subscription of a ${kind} member once, and ends its watchers`,
+      SLOW,
+      async () => {
+        let mounted;
+        await using server = await listen({ fetch: (...args) => mounted.routes().fetch(...args) });
+        const join = kind !== "mounted"
+          ? await joiner({ thread: kind === "threaded" })
+          : async () => {
+            const cluster = mounted = new Cluster({ ...OPTIONS, advertiseAddr: server.addr });
+            await cluster.start();
+            return cluster;
+          };
+        const gaps = [];
+        const subscribe = (cluster, name, onGap) =>
+          channel(cluster, "news").subscribe(() => {}, {
+            onGap: () => (gaps.push(name), onGap?.()),
+          });
+        await using first = await join();
+        await first.store("s").set("k", 1);
+        let reloaded;
+        // A browser may reconnect to the old code.
+        await subscribe(first, "open", () => {
+          reloaded = Promise.all([first.store("s").get("k"), subscribe(first, "reconnected")]);
+        });
+        (await subscribe(first, "closed")).close();
+        const watched = [first.watch(), first.setting("s").watch()].map((one) =>
+          Array.fromAsync(one)
+        );
+
+        await using second = await join();
+        assertEquals([gaps, (await reloaded)?.[0]], [["open", "reconnected"], 1]);
+        await Promise.all(watched);
+        await subscribe(second, "not replaced");
+        await second.close();
+        assertEquals(gaps.length, 2);
+      },
+    );
+  }
 
   it("keeps what a running task writes before it ends", SLOW, async () => {
     const join = await joiner();

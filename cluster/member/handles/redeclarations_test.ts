@@ -75,6 +75,21 @@ describe("a module that Vite loads again", needs("env"), () => {
     }
   });
 
+  it("reports a gap to the subscriptions that it replaces, unless they are closed", async () => {
+    await using dev = await setUp("development");
+    const gaps = [];
+    const subscribe = (name) =>
+      channel(dev.cluster, "news").subscribe(() => {}, { onGap: () => gaps.push(name) });
+    await subscribe("request");
+    for (const version of [1, 2, 3]) {
+      const [subscribed] = runInlinedModule(() => [subscribe(version)]);
+      const subscription = await subscribed;
+      if (version === 2) subscription.close();
+      dev.save();
+    }
+    assertEquals(gaps, [1]);
+  });
+
   it("gives its unnamed rate limiters the counters of their predecessors", async () => {
     await using dev = await setUp("development");
     const other = limiter(dev.cluster);

@@ -8,6 +8,7 @@ import { abortable } from "@std/async";
 import type { Cluster } from "../../../cluster.ts";
 import { type HostInternals, internalsOf } from "../../../member/internals.ts";
 import { redeclare } from "../../../member/handles/redeclarations.ts";
+import { replacementOf } from "../../../member/handles/replacement.ts";
 import { hasFeature } from "../../../coordination/core/features.ts";
 import { NO_STATE } from "../../../coordination/core/state.ts";
 import { upgradePending } from "../../../coordination/protocol.ts";
@@ -90,8 +91,13 @@ export function channelOf<T>(internals: HostInternals, name: string): Channel<T>
       enter("subscribe", options, ["onGap", "signal"]);
       const callbacks = callbacksOf(listener, options);
       const onReload = redeclare(internals, `subscription ${name}`);
-      const subscription = await part.channels!.subscribe(name, callbacks, options.signal);
-      onReload(subscription.close);
+      const subscription = await part.channels!.subscribe(
+        name,
+        callbacks,
+        options.signal,
+        onReload,
+      );
+      internals.running("subscribe"); // a member that has just stopped has no links left to wait for
       return subscription;
     },
     async subscriberCount(options: CallOptions = NO_OPTIONS) {
@@ -129,12 +135,11 @@ function readyMember(internals: HostInternals, action: string): Caller {
 }
 
 /** `channels` is set when the member starts. */
-function channelsPart(
-  { onStart, addMetrics, waiting }: HostInternals,
-): { channels?: MemberChannels } {
+function channelsPart(internals: HostInternals): { channels?: MemberChannels } {
+  const { onStart, addMetrics, waiting } = internals;
   const part: { channels?: MemberChannels } = {};
   onStart((context) => {
-    part.channels = new MemberChannels(context, waiting);
+    part.channels = new MemberChannels(context, waiting, replacementOf(internals).signal);
     if (addMetrics) context.watchers.subscribe(() => {}, addMetrics(metricsOf(part.channels)));
   });
   return part;

@@ -12,9 +12,17 @@ export class MemberChannels {
   published: number = 0;
   readonly #waiting: Internals["waiting"];
 
-  constructor(engine: Caller, waiting: Internals["waiting"]) {
+  /**
+   * @param replaced Aborts when a hot reload begins to replace the member. The subscribers are told
+   * then, while their `onGap` can still call it, and those that subscribe later are told at its end.
+   */
+  constructor(engine: Caller, waiting: Internals["waiting"], replaced: AbortSignal) {
     const subscribers = this.subscribers = new Subscribers(engine);
-    const close = (): void => subscribers.close();
+    replaced.addEventListener("abort", () => subscribers.reportLastGap());
+    const close = (): void => {
+      if (replaced.aborted) subscribers.reportLastGap();
+      subscribers.close();
+    };
     this.#waiting = waiting;
     this.broker = engine.connect(CHANNELS);
     this.broker.receive((messages) =>
@@ -39,10 +47,12 @@ export class MemberChannels {
     );
   }
 
+  /** @param onReload Registers what ends the subscription when its module is loaded again. */
   async subscribe(
     channel: string,
     callbacks: Callbacks,
     signal: AbortSignal | undefined,
+    onReload: (dispose: () => void) => void,
   ): Promise<Subscription> {
     const subscriber = this.subscribers.add(channel, callbacks);
     const close = (): void => {
@@ -56,6 +66,10 @@ export class MemberChannels {
       close();
       throw error;
     }
+    onReload(() => {
+      subscriber.reportLastGap();
+      close();
+    });
     return Object.freeze({
       close,
       [Symbol.dispose]: close,

@@ -32,6 +32,7 @@ export class Subscriber implements Recipient {
   readonly #host: SubscriberHost;
   #backlog: Backlog | undefined;
   #isClosed = false;
+  #hasHadLastGap = false;
 
   constructor(channel: string, id: number, callbacks: Callbacks, host: SubscriberHost) {
     this.channel = channel;
@@ -57,6 +58,13 @@ export class Subscriber implements Recipient {
     if (this.#isClosed) return;
     if (this.#backlog?.size) this.#backlog.pushGap();
     else this.#callOnGap();
+  }
+
+  /** Calls `onGap` once before a hot reload ends the subscription. It skips the backlog, which the end drops. */
+  reportLastGap(): void {
+    if (this.#isClosed || this.#hasHadLastGap || !this.isActive) return;
+    this.#hasHadLastGap = true;
+    this.#callOnGap();
   }
 
   deliverNext(): void {

@@ -91,6 +91,12 @@ export class Subscribers implements SubscriberHost {
     }
   }
 
+  /** Tells every subscriber that a hot reload is about to end its subscription. */
+  reportLastGap(): void {
+    const all = [...this.#channels.values()].flatMap((subscribers) => [...subscribers]);
+    detached(() => all.forEach((subscriber) => subscriber.reportLastGap()));
+  }
+
   log(level: "warn" | "error", message: string, channel: string, error?: unknown): void {
     const { clock, logger } = this.#context;
     const suppressed = this.#throttle.pass(`${level} ${channel}`, clock.now());

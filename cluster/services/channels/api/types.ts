@@ -3,8 +3,9 @@ import type { CallOptions } from "../../../../kit/calls.ts";
 /** Options of {@link Channel.subscribe}. `signal` cancels the call; only `close()` ends a subscription. */
 export interface SubscribeOptions extends CallOptions {
   /**
-   * Called when messages may have been missed: a member crashed or was unreachable, or the listener
-   * fell too far behind. Reload what the messages keep up to date. Errors are logged.
+   * Called when messages may have been missed: a member crashed or was unreachable, the listener
+   * fell too far behind, or a hot reload is ending the subscription. Reload what the messages keep up
+   * to date. Errors are logged.
    */
   readonly onGap?: () => unknown;
 }
