@@ -10,7 +10,7 @@ import { http2, type Http2Transport } from "../transport/http2.ts";
 import { KEEP_ALIVE, SERVER_CLOSED } from "../transport/http2/options.ts";
 import { assertFunction } from "../kit/pure/arguments.ts";
 import { type CloseOptions, RequestDrain } from "./member/shutdown/request_drain.ts";
-import { failedError } from "./coordination/faults.ts";
+import { failedError, SimulatedCrash } from "./coordination/faults.ts";
 import { drainHalted } from "./member/shutdown/halt.ts";
 import { Shutdown } from "./member/shutdown/shutdown.ts";
 import type { ShutdownCause } from "./member/shutdown/successors.ts";
@@ -101,6 +101,7 @@ export class LocalLifecycle implements MemberLifecycle {
     this.#requests = new RequestDrain(options.logger);
 
     this.simulatedHost = backendOf(coordination)!.simulatedHost?.(name);
+    this.simulatedHost?.onCrash?.(() => this.#crash());
     this.transport = this.simulatedHost === undefined
       ? http2({
         ...(tls !== undefined && { tls }),
@@ -311,6 +312,12 @@ export class LocalLifecycle implements MemberLifecycle {
     this.#closing ??= this.waiting(this.#shutDown(permanent, signal))
       .finally(() => this.waiting(this.#closed()));
     return this.#closing;
+  }
+
+  /** Stops the member as a failure does. Its host has no network left, so the peers receive nothing. */
+  #crash(): void {
+    if (this.runtime === undefined) this.#startListeners.push(() => this.#crash());
+    else if (!this.runtime.driver.isClosed) this.runtime.fail(new SimulatedCrash());
   }
 
   /** A mounted member handles signals only beside `listen()`, as it cannot drain another server. */

@@ -69,6 +69,7 @@ import "../cluster/coordination/external/core/succession_test.ts";
 import "../cluster/coordination/external/slow_reads_test.ts";
 import "../cluster/coordination/external/survey_test.ts";
 import "../cluster/coordination/gossip/core/table_test.ts";
+import "../cluster/coordination/memory/crash_test.ts";
 import "../cluster/coordination/memory/fake_timers_test.ts";
 import "../cluster/coordination/memory/memory_test.ts";
 import "../cluster/coordination/memory/network_test.ts";

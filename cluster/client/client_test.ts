@@ -61,7 +61,7 @@ describe("createClient()", needs("net", "read", "env", "sys"), () => {
     await using world = await shop();
     const { members: { a }, servers } = world;
     const client = await world.connect("a", { cacheTtlMs: 600_000 });
-    world.coordination.crash("c"); // its server still has the old view
+    world.coordination.pause("c", 3_600_000); // its server still has the old view
     await a.updateSelf({ zone: "new" });
     await client.refresh();
     await Promise.all([servers.a.close(), servers.b.close()]);

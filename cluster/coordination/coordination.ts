@@ -59,6 +59,8 @@ export interface SimulatedHost extends Environment {
   readonly openDisk?: ((clock: Clock) => FileSystem) | undefined;
   /** Its member has begun to start. Other members may discover it, unless `start` rejects. */
   readonly starting?: (start: Promise<void>) => void;
+  /** Sets the listener for a crash that leaves the process running without a network. After one, it is called at once. */
+  readonly onCrash?: (listener: () => void) => void;
   /** Sees each error that its member has caught in place of the process. */
   readonly onFault?: (error: unknown) => void;
   /** Advances virtual time until the promise settles. */

@@ -31,6 +31,9 @@ export class SupersededError extends ClusterError {
   }
 }
 
+/** A test has crashed the member. Like a real crash, this one is neither logged nor emitted. */
+export class SimulatedCrash extends Error {}
+
 /** Options of {@link MemberFaults}. */
 export interface MemberFaultsOptions {
   readonly clock: Clock;
@@ -116,6 +119,7 @@ export class MemberFaults implements Faults {
 /** The health reason of a member that has failed. */
 export function describeFailure(name: string, error: unknown): string {
   if (error instanceof SupersededError) return `${name} has stopped: ${error.detail}`;
+  if (error instanceof SimulatedCrash) return `${name} was crashed by crash(): use another member`;
   return `${name} has failed and must be restarted: ${causeOf(error)}`;
 }
 

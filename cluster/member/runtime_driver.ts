@@ -5,7 +5,7 @@ import {
   NO_STATE,
   type State,
 } from "../coordination/core/state.ts";
-import { describeFailure, SupersededError } from "../coordination/faults.ts";
+import { describeFailure, SimulatedCrash, SupersededError } from "../coordination/faults.ts";
 import type { Views } from "../coordination/view.ts";
 import { runStep } from "../../kit/faults.ts";
 import { StoppedError } from "../../kit/stopped_error.ts";
@@ -66,6 +66,7 @@ export class RuntimeDriver {
     runtime.failure = describeFailure(runtime.name, error);
     this.#halted = haltMember(runtime, error, () => {
       this.#closeParts();
+      if (error instanceof SimulatedCrash) return;
       runtime.observe(() => this.#options.emit(healthChangeOf(runtime, runtime.health)));
     });
   }

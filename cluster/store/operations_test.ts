@@ -203,11 +203,11 @@ describe("getOrSet", () => {
   for (const [fault, withinMs] of [["throws", 100], ["dies", 12_000], ["hangs", 72_000]]) {
     it(`lets one other caller compute when the first ${fault}`, async () => {
       const { world, first, value, ask } = await computing();
-      const startMs = runtimeOf(first).wallMs();
+      const { wallMs } = runtimeOf(first), startMs = wallMs();
       if (fault === "throws") value.reject("failed");
       if (fault === "dies") world.crash(first.self.name);
       assertEquals(await ask(), ["other 1", 1]);
-      assert(runtimeOf(first).wallMs() - startMs < withinMs);
+      assert(wallMs() - startMs < withinMs);
     });
   }
 

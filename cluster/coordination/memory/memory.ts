@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { types } from "node:util";
 import { Streams } from "../../../kit/pure/prng.ts";
 import { assertKnown, misuse } from "../../../kit/pure/options.ts";
 import {
@@ -12,15 +13,23 @@ import {
   type SimulatedHost,
 } from "../coordination.ts";
 import { SimNetwork, type SimTransport } from "./network.ts";
-import { SimProcess } from "./process.ts";
+import { EPOCH_MS, SimProcess } from "./process.ts";
 import { VirtualTime } from "./virtual_time.ts";
 import { loadModule } from "../../../kit/load_module.ts";
+
+const ACTION = "make a cluster in memory";
+/** Fencing tokens follow the wall clock. They grow from 2020 on, and must remain safe integers. */
+const MIN_START_MS = /* @__PURE__ */ Date.UTC(2020, 0, 1);
+const MAX_START_MS = /* @__PURE__ */ Date.UTC(2200, 0, 1) - 1;
 
 /** A cluster in one process, in virtual time. */
 export interface MemoryCoordination extends Coordination {
   /** Lets virtual time pass, and waits for the hooks that run in it: each up to 250 ms of real time. */
   advance(ms: number): Promise<void>;
-  /** Crashes a member, which loses its state. Peers see its connections and its port close. */
+  /**
+   * Crashes a member, which loses its state. Peers see its connections and its port close. Its pending
+   * and later calls reject with the `ClusterError` `failed`, its signals abort, and `close()` resolves.
+   */
   crash(member: string): void;
   /** Suspends a member for `ms` milliseconds, like a blocked event loop. Its connections stay open, so its workers keep their tasks. */
   pause(member: string, ms: number): void;
@@ -32,12 +41,21 @@ export interface MemoryCoordination extends Coordination {
 export interface MemoryOptions {
   /** Equal seeds give equal runs. A non-negative safe integer. @default {1} */
   readonly seed?: number;
+  /**
+   * The wall time at which virtual time begins, which schedules and expiry follow. From 2020 to 2199.
+   *
+   * @default {new Date("2030-01-01T00:00:00Z")}
+   */
+  readonly startAt?: Date;
 }
 
 /**
  * Runs a cluster in one process and in virtual time, for tests: pass the same object to all
  * members. It runs the code of `raft()` and opens no port. Time advances automatically while a
  * member's call is awaited.
+ *
+ * @throws {TypeError} For an unknown option, or a `startAt` that is no `Date`.
+ * @throws {RangeError} For a `startAt` that is invalid or out of range.
  *
  * @example Usage
  * ```ts
@@ -58,8 +76,8 @@ export interface MemoryOptions {
  * ```
  */
 export function memory(options: MemoryOptions = {}): MemoryCoordination {
-  assertKnown("make a cluster in memory", options, ["seed"]);
-  const world = new MemoryWorld(options.seed ?? 1);
+  assertKnown(ACTION, options, ["seed", "startAt"]);
+  const world = new MemoryWorld(options.seed ?? 1, startMsOf(options), "halt");
   // Discovery lists the running members, so that any survivors can re-bootstrap.
   const discovery = { source: "memory", discover: () => Promise.resolve(world.addrs) };
   return inWorld("memory", {
@@ -81,9 +99,12 @@ export function memory(options: MemoryOptions = {}): MemoryCoordination {
   }, world);
 }
 
-/** Runs any backend in its own simulated network. */
+/**
+ * Runs any backend in its own simulated network. Here a crash kills the member's process, which could
+ * otherwise still write to a disk or a database. That member's calls never settle.
+ */
 export function inMemory(name: string, backend: Backend, seed = 1): MemoryCoordination {
-  return inWorld(name, backend, new MemoryWorld(seed));
+  return inWorld(name, backend, new MemoryWorld(seed, EPOCH_MS, "kill"));
 }
 
 function inWorld(name: string, backend: Backend, world: MemoryWorld): MemoryCoordination {
@@ -103,10 +124,25 @@ function inWorld(name: string, backend: Backend, world: MemoryWorld): MemoryCoor
   });
 }
 
+function startMsOf({ startAt }: MemoryOptions): number {
+  if (startAt === undefined) return EPOCH_MS;
+  // Test runners replace the class `Date`, so `instanceof` would refuse some dates.
+  if (!types.isDate(startAt)) {
+    throw new TypeError(misuse(ACTION, "'startAt' must be a Date", startAt));
+  }
+  const startMs = startAt.getTime();
+  if (startMs >= MIN_START_MS && startMs <= MAX_START_MS) return startMs;
+  const rule = "'startAt' must be a valid date from 2020 to 2199";
+  throw new RangeError(misuse(ACTION, rule, startAt.toJSON() ?? "Invalid Date"));
+}
+
 function duration(ms: number): number {
   if (Number.isFinite(ms) && ms >= 0) return ms;
   throw new RangeError(misuse("let time pass", "'ms' must be finite, and 0 or more", ms));
 }
+
+/** After `halt` the process outlives its network, since the test still awaits the member's calls. */
+type CrashKind = "halt" | "kill";
 
 /** Virtual time, a network and its hosts. */
 class MemoryWorld {
@@ -116,9 +152,14 @@ class MemoryWorld {
   readonly #names = new Map<string, SimTransport>();
   /** Hosts whose member has begun to start. A bootstrap would wait forever for any other. */
   readonly #started = new WeakSet<SimTransport>();
+  readonly #crashListeners = new WeakMap<SimTransport, () => void>();
+  readonly #startMs: number;
+  readonly #crashKind: CrashKind;
   #count = 0;
 
-  constructor(seed: number) {
+  constructor(seed: number, startMs: number, crashKind: CrashKind) {
+    this.#crashKind = crashKind;
+    this.#startMs = startMs;
     this.#streams = new Streams(seed);
     this.#network = new SimNetwork(this.time, this.#streams.named("network"));
   }
@@ -143,6 +184,7 @@ class MemoryWorld {
     }
     const seeds = [...this.#names.values()].map((place) => place.addr);
     const process = new SimProcess(this.time);
+    process.setWall(this.#startMs - EPOCH_MS);
     const transport = this.#network.transport(addr, process);
     if (!this.#names.has(name)) this.#names.set(name, transport); // a second one is refused
     return {
@@ -162,13 +204,19 @@ class MemoryWorld {
         this.#started.add(transport);
         start.catch(() => this.#started.delete(transport));
       },
+      onCrash: (listener) =>
+        transport.isDisconnected ? listener() : void this.#crashListeners.set(transport, listener),
       during: (promise) => this.time.during(promise),
     };
   }
 
   crash(name: string): void {
-    this.#network.kill(this.of(name).addr);
+    const place = this.of(name);
     this.#names.delete(name);
+    if (this.#crashKind === "kill") return this.#network.kill(place.addr);
+    this.#network.disconnect(place.addr);
+    this.#crashListeners.get(place)?.();
+    place.process.resume();
   }
 
   split(groups: readonly (readonly string[])[]): void {

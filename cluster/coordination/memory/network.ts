@@ -25,6 +25,7 @@ import { counters } from "../../../transport/_counters.ts";
 
 /** TCP's initial retransmission timeout, which doubles with each attempt. */
 const SYN_RETRY_MS = 1_000;
+const DISCONNECTED = "The process has no network";
 
 /** Connects simulated processes. */
 export class SimNetwork {
@@ -59,9 +60,15 @@ export class SimNetwork {
 
   /** Ends a process at an address: its port is closed, and the others' connections to it are reset. */
   kill(addr: string): void {
+    this.places.get(addr)?.process.kill();
+    this.disconnect(addr);
+  }
+
+  /** Looks like {@link kill} to the others, but the process keeps its timers. */
+  disconnect(addr: string): void {
     const place = this.places.get(addr);
     if (place === undefined) return;
-    place.process.kill();
+    place.isDisconnected = true;
     this.places.delete(addr);
     for (const conn of [...this.conns]) if (conn.place === place) conn.vanish();
   }
@@ -78,6 +85,8 @@ export class SimTransport implements Transport {
   readonly addr: string;
   readonly process: SimProcess;
   handlers: TransportHandlers | undefined;
+  /** Whether the network has dropped it. No dial of it succeeds from then on. */
+  isDisconnected: boolean = false;
   #closed = false;
 
   constructor(network: SimNetwork, addr: string, process: SimProcess) {
@@ -115,6 +124,7 @@ export class SimTransport implements Transport {
         act();
       };
       if (this.#closed) return fail(false, "The transport is closed");
+      if (this.isDisconnected && !this.process.dead) return fail(false, DISCONNECTED);
       if (signal?.aborted) return abort();
       signal?.addEventListener("abort", abort, { once: true });
       const limitMs = Math.min(timeoutMs, RESET_AFTER_MS);
@@ -150,6 +160,7 @@ export class SimTransport implements Transport {
           else handOver(other, place.handlers);
         });
         this.process.runAt(back, () => {
+          if (this.isDisconnected) fail(false, DISCONNECTED);
           if (settled) own.abort();
           else settle(() => resolve(own));
         });

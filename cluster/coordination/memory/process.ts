@@ -56,6 +56,13 @@ export class SimProcess {
     this.#pausedUntilMs = until;
   }
 
+  /** Ends a pause early. */
+  resume(): void {
+    if (this.awake) return;
+    this.#pausedUntilMs = this.#time.nowMs;
+    this.#time.defer(() => this.#wake());
+  }
+
   /** Blocks its event loop from within: the code that follows reads the later time. */
   work(ms: number): void {
     if (this.dead) return;
@@ -124,4 +131,4 @@ export class SimProcess {
 const ROUNDING_MS = 1e-6;
 
 /** The wall time at which virtual time begins. */
-const EPOCH_MS = Date.UTC(2030, 0, 1);
+export const EPOCH_MS: number = Date.UTC(2030, 0, 1);

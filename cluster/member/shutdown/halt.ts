@@ -4,7 +4,12 @@
  * @module
  */
 import { announceFailure } from "../../coordination/exits.ts";
-import { FAILED_MESSAGE, failedError, SupersededError } from "../../coordination/faults.ts";
+import {
+  FAILED_MESSAGE,
+  failedError,
+  SimulatedCrash,
+  SupersededError,
+} from "../../coordination/faults.ts";
 import { runStep } from "../../../kit/faults.ts";
 import { pause, within } from "../../../kit/scheduling/clock_waits.ts";
 import type { MemberRuntime } from "../member_runtime.ts";
@@ -29,7 +34,7 @@ export async function haltMember(
   const attempt = (...steps: (() => void)[]) => steps.forEach((step) => runStep(step, fail));
   attempt(() => rpc.halt(), () => strategy.abandon(), () => application?.publish());
   if (error instanceof SupersededError) logger.error(runtime.failure!);
-  else logger.error(FAILED_MESSAGE, { error });
+  else if (!(error instanceof SimulatedCrash)) logger.error(FAILED_MESSAGE, { error });
   await Promise.resolve(); // the failed step may still be on the stack
   attempt(
     () =>

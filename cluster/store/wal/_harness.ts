@@ -5,6 +5,7 @@ import { backendOf, coordination } from "../../coordination/coordination.ts";
 import type { MemberRuntime } from "../../member/member_runtime.ts";
 import { engineInternalsOf } from "../../member/internals.ts";
 import { Cluster, type ClusterOptions, memory, type MemoryCoordination } from "../../mod.ts";
+import { inMemory } from "../../coordination/memory/memory.ts";
 import { RaftStrategy } from "../../coordination/raft/mod.ts";
 
 /** Members in virtual time, each name with a simulated disk. `errors` collects errors in the log, and lost partitions. */
@@ -14,7 +15,7 @@ export function withDisks(options: Partial<ClusterOptions> = {}): {
   errors: string[];
   join: (name: string, more?: Partial<ClusterOptions>) => Promise<Cluster>;
 } {
-  const world = memory();
+  const world = inMemory("memory", backendOf(memory())!);
   const random = new Streams(1).named("disks");
   const disks = new Map<string, PersistentStorage>();
   const errors: string[] = [];

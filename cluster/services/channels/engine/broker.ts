@@ -99,13 +99,14 @@ export class Broker {
   /** Sends the counts of channels to the peers, and resolves once they know them. */
   async announce(channels: readonly string[], signal: AbortSignal | undefined): Promise<void> {
     const mesh = this.#mesh;
-    if (this.#isLeaving) throw new StoppedError("subscribe");
+    const { errorOf } = this.#context.calls;
+    if (this.#isLeaving) throw errorOf("subscribe", false);
     mesh.update();
     if (channels.length === 0) return;
     const version = mesh.announce(channels);
     const isKnown = () => !mesh.peers.some((peer) => peer.isBehind(version));
-    await until(this.#watchers, isKnown, "subscribe", signal);
-    if (this.#isLeaving) throw new StoppedError("subscribe");
+    await until(this.#watchers, isKnown, "subscribe", signal, errorOf);
+    if (this.#isLeaving) throw errorOf("subscribe", false);
   }
 
   unsubscribe(channel: string): void {
@@ -117,7 +118,7 @@ export class Broker {
     const mesh = this.#mesh;
     mesh.update();
     const isKnown = () => !mesh.peers.some((peer) => peer.isConnecting);
-    await until(this.#watchers, isKnown, "count subscribers", signal);
+    await until(this.#watchers, isKnown, "count subscribers", signal, this.#context.calls.errorOf);
     return mesh.peers.reduce(
       (sum, { outbound }) => sum + (outbound?.counts.get(channel) ?? 0),
       this.subscribers.countOf(channel),

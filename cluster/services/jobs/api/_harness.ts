@@ -91,9 +91,11 @@ export class Members {
   }
 }
 
-/** Waits in the virtual time of a member. */
+/** Waits in the virtual time of a member, and forever if that crashes meanwhile. */
 export function elapse(cluster: Cluster, ms: number): Promise<void> {
   return new Promise((resolve) =>
-    internalsOf(cluster, "wait").onStart(({ clock }) => clock.setTimer(ms, resolve))
+    internalsOf(cluster, "wait").onStart(({ clock }) =>
+      clock.setTimer(ms, () => cluster.health.failed || resolve())
+    )
   );
 }

@@ -29,7 +29,8 @@ const never = new Promise(() => {});
 
 function relay(member, request, timeoutMs) {
   const host = { running: () => runtimeOf(member), partition: (key) => member.partition(key) };
-  return relayLock(host, request, timeoutMs, request?.order);
+  return relayLock(host, request, timeoutMs, request?.order)
+    .catch((error) => member.health.failed ? never : Promise.reject(error)); // a crash sends nothing
 }
 
 /** A client in the virtual time of a member that stays. `link.send` stands for its connection. */

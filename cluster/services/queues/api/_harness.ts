@@ -5,9 +5,11 @@ import type { QueueStats, Task } from "../../messaging.ts";
 
 export const EMPTY: QueueStats = { waiting: 0, delayed: 0, active: 0, failed: 0 };
 
-/** Waits in the member's virtual time. */
+/** Waits in the member's virtual time, and forever if it crashes meanwhile. */
 export function elapse(member: Cluster, ms: number): Promise<void> {
-  return new Promise((resolve) => void runtimeOf(member).clock.setTimer(ms, resolve));
+  return new Promise((resolve) =>
+    void runtimeOf(member).clock.setTimer(ms, () => member.health.failed || resolve())
+  );
 }
 
 /** A handler whose tasks run until the test ends them. */
