@@ -25,8 +25,7 @@ import { EarlyCalls } from "./member/handles/early_calls.ts";
 import { AddressClaim } from "./start/hot_reload.ts";
 import { memberAddress } from "./start/member_address.ts";
 import { rerouted, type Route } from "./start/rerouted.ts";
-import { watchAddress } from "./start/address_watch.ts";
-import { redetect } from "./coordination/environment.ts";
+import { redetect, watchAddress } from "./start/address_watch.ts";
 import { startStep } from "./start/start_step.ts";
 import { seedsOf } from "./start/option_checks.ts";
 import { monitorOf } from "./member/monitoring/status/monitor.ts";
@@ -276,7 +275,7 @@ export class LocalLifecycle implements MemberLifecycle {
       (peers.length > 0 || discovery !== undefined);
     const watch = !isDetected ? undefined : watchAddress({
       addr: this.addr,
-      detect: (signal) => redetect(advertiseAddr, peers, signal),
+      detect: (signal) => redetect(this.addr, { seeds: peers, signal }),
       clock: runtime.clock,
     });
     if (watch !== undefined) signal = AbortSignal.any([watch.changed, ...signal ? [signal] : []]);

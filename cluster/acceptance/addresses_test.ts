@@ -151,7 +151,10 @@ describe("an unnamed member", () => {
         assertEquals(machines.of("a").cluster.members.length, absentMs > 0 ? 2 : 3);
         const newcomer = machines.start("n", { on: "c", disk });
         await machines.time.during(newcomer.started);
-        assertMatch(newcomer.cluster.self.name, /^10\.0\.0\.3:1-[0-9a-f]{6}$/);
+        assertMatch(
+          newcomer.cluster.self.name,
+          disk ? /^10\.0\.0\.3:1-[0-9a-f]{6}$/ : /3:1-memory$/,
+        );
         const owner = machines.start("c", { on: "d" });
         await assertServes(machines, 4);
         assertEquals(owner.cluster.self.name, addrOf("c"));
@@ -170,6 +173,23 @@ describe("an unnamed member", () => {
     machines.start("c");
     await assertServes(machines, 3);
     assertEquals(machines.of("c").cluster.self.name, name);
+  });
+
+  it("without a directory replaces its former self among members that have one", async () => {
+    const machines = await started({ evictAfterMs: 15_000 });
+    const restart = async (absentMs) => {
+      machines.kill("d");
+      await machines.advance(absentMs);
+      const { cluster, started } = machines.start("d", { disk: false });
+      await machines.time.during(started);
+      assertEquals(cluster.members.length, 4);
+      return cluster.self.name;
+    };
+    const first = machines.start("d", { disk: false });
+    await machines.time.during(first.started.then(() => first.cluster.close()));
+    assertEquals([await restart(0), await restart(0)], [addrOf("d"), addrOf("d")]);
+    const suffixed = `${addrOf("d")}-memory`;
+    assertEquals([await restart(30_000), await restart(0)], [suffixed, suffixed]);
   });
 
   it("is named by its address where no member has a directory", async () => {

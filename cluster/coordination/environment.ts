@@ -16,16 +16,6 @@ export function systemEnvironment(keepAlive?: KeepAlive): Environment {
   };
 }
 
-/** Like {@link reachableAt} for `:port`, but with seeds only their route counts: a failed lookup is no new address. */
-export function redetect(
-  advertiseAddr: string,
-  seeds: readonly string[],
-  signal: AbortSignal,
-): Promise<string> {
-  const port = Number(advertiseAddr.slice(1));
-  return advertiseAddress({ port, seeds, signal, accepts: () => seeds.length === 0 });
-}
-
 /** Where the others reach this member. @throws {NoAddressError} When only the port is given, and the host cannot be found. */
 export async function reachableAt(
   advertiseAddr: string,

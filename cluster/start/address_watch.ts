@@ -4,6 +4,11 @@
  *
  * @module
  */
+import {
+  advertiseAddress,
+  type AdvertiseAddressOptions,
+} from "../../advertise/advertise_address.ts";
+import { localAddressTo } from "../../advertise/local_address.ts";
 import type { Clock } from "../../kit/clock.ts";
 import { isLoopback, parseIp, splitHostPort } from "../../kit/pure/ip.ts";
 
@@ -33,7 +38,7 @@ export function watchAddress({ addr, detect, clock }: AddressWatchOptions): Addr
     const found = await detect(stopped.signal).catch(() => addr);
     if (stopped.signal.aborted) return;
     // Loopback is what remains while no other seed resolves.
-    const current = isLoopback(parseIp(splitHostPort(found)!.host)!) ? addr : found;
+    const current = isLoopbackAddr(found) ? addr : found;
     if (current !== addr && current === last) {
       return changed.abort(
         new Error(
@@ -47,4 +52,30 @@ export function watchAddress({ addr, detect, clock }: AddressWatchOptions): Addr
   };
   let cancel = clock.setTimer(INTERVAL_MS, check);
   return { changed: changed.signal, stop: () => (cancel(), stopped.abort()) };
+}
+
+/**
+ * Detects an address again. On a host with several networks, the order of DNS records decides the
+ * first result, so `addr` stays while it is on the route to any seed.
+ *
+ * @throws {NoAddressError} When there are seeds, but no route to them. A failed lookup is no new address.
+ */
+export async function redetect(
+  addr: string,
+  options: Pick<AdvertiseAddressOptions, "route" | "signal"> & {
+    readonly seeds: readonly string[];
+  },
+): Promise<string> {
+  const { seeds, route = localAddressTo } = options;
+  const { host, port } = splitHostPort(addr)!;
+  const search = { ...options, port: port!, accepts: () => seeds.length === 0 };
+  if (seeds.length === 0 || isLoopbackAddr(addr)) return await advertiseAddress(search);
+  return await advertiseAddress({
+    ...search,
+    route: async (...args) => parseIp(await route(...args))?.text === host ? host : "",
+  }).catch(() => advertiseAddress(search));
+}
+
+function isLoopbackAddr(addr: string): boolean {
+  return isLoopback(parseIp(splitHostPort(addr)!.host)!);
 }

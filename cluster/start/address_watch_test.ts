@@ -1,9 +1,9 @@
 // @ts-nocheck: test code
 import { describe, it } from "node:test";
-import { assertEquals, assertMatch } from "@std/assert";
+import { assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { SimProcess } from "../coordination/memory/process.ts";
 import { VirtualTime } from "../coordination/memory/virtual_time.ts";
-import { watchAddress } from "./address_watch.ts";
+import { redetect, watchAddress } from "./address_watch.ts";
 
 const [PUBLIC, PRIVATE, LOOPBACK] = ["192.0.2.3:1", "10.0.0.3:1", "127.0.1.1:1"];
 
@@ -33,5 +33,22 @@ describe("watchAddress", () => {
   it("detects nothing once it is stopped", async () => {
     const results = [PRIVATE, PRIVATE];
     assertEquals([(await watched(results, 3_000)).aborted, results], [false, [PRIVATE]]);
+  });
+});
+
+describe("redetect", () => {
+  const seeds = ["10.1.0.1:1", "10.0.0.1:1"];
+  const route = ({ host }) => Promise.resolve(host.replace(/1$/, "3"));
+
+  it("keeps an address that is on the route to any seed", async () => {
+    assertEquals(await redetect(PRIVATE, { seeds, route }), PRIVATE);
+  });
+
+  it("replaces one that is on the route to none", async () => {
+    assertEquals(await redetect(PUBLIC, { seeds, route }), "10.1.0.3:1");
+  });
+
+  it("takes no interface's address when the seeds have no route", async () => {
+    await assertRejects(() => redetect(PUBLIC, { seeds, route: () => Promise.reject("no route") }));
   });
 });

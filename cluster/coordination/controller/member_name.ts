@@ -6,13 +6,15 @@
  */
 import type { StrategyOptions } from "../strategy.ts";
 
+type NameOptions = Pick<StrategyOptions, "name" | "isUnnamed" | "random" | "logger" | "profile">;
+
 /** The name of one process. */
 export class MemberName {
-  readonly #options: Pick<StrategyOptions, "name" | "random" | "logger">;
+  readonly #options: NameOptions;
   #value: string;
   #isProvisional: boolean;
 
-  constructor(options: Pick<StrategyOptions, "name" | "isUnnamed" | "random" | "logger">) {
+  constructor(options: NameOptions) {
     this.#options = options;
     this.#value = options.name;
     this.#isProvisional = options.isUnnamed === true;
@@ -33,11 +35,18 @@ export class MemberName {
     this.#isProvisional = false;
   }
 
-  /** Gives way to a directory that has the default name. A counter could repeat a name that the cluster has forgotten. */
+  /**
+   * Gives way to a directory that has the default name. With a directory, the suffix is random, since a
+   * counter could repeat a name that the cluster has forgotten. Without one it is fixed, so that the
+   * member's next process replaces this one.
+   */
   addSuffix(): void {
     if (!this.#isProvisional) return;
-    const { name, random, logger } = this.#options;
-    this.#value = `${name}-${Math.floor(random() * 2 ** 24).toString(16).padStart(6, "0")}`;
+    const { name, random, logger, profile } = this.#options;
+    const suffix = profile().disk === undefined && this.#value === name
+      ? "memory"
+      : Math.floor(random() * 2 ** 24).toString(16).padStart(6, "0");
+    this.#value = `${name}-${suffix}`;
     logger.info("takes another name, as its address names a member with another directory", {
       name: this.#value,
     });

@@ -54,6 +54,7 @@ describe("readVisit", () => {
   it("accepts a visit, and refuses one with a malformed field", () => {
     assertEquals(readVisit(visit), visit);
     for (const found of [undefined, ["q", "reached"]]) assert(readVisit({ ...visit, found }));
+    assert(readVisit({ ...visit, addr: "x".repeat(1_024) }));
     const changes = [{ addr: "x".repeat(1_025) }, { processId: 1 }, { found: ["q", "toString"] }];
     for (const change of [...changes, { found: [1, "silent"] }, { found: "ab" }]) {
       assertEquals(readVisit({ ...visit, ...change }), undefined);

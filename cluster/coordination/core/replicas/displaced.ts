@@ -55,7 +55,8 @@ export function displacedIds({ partitions }: State, name: string): readonly Memb
 
 /**
  * Whether a directory that a joining member lacks may record its name. The record of a departure does
- * not say whether that member had one, so it counts wherever directories are in use.
+ * not say whether that member had one, so it counts wherever directories are in use. Only the
+ * name of a member that has left, as each without a directory does at a restart, is free for such a one.
  */
 export function isNameOfDirectory(
   state: State,
@@ -67,8 +68,9 @@ export function isNameOfDirectory(
   if (known?.id === member) return false;
   if (displacedIds(state, name).length > 0) return true;
   if (known !== undefined) return known.disk !== undefined;
-  return state.departed.some((one) => one.name === name) &&
-    (disk !== undefined || state.members.some((one) => one.disk !== undefined));
+  const departed = state.departed.find((one) => one.name === name);
+  if (departed === undefined || disk !== undefined) return departed !== undefined;
+  return departed.reason !== "left" && state.members.some((one) => one.disk !== undefined);
 }
 
 /** Cause and remedy, if a new incarnation must not replace a member that is down. */
