@@ -286,12 +286,13 @@ export class LocalLifecycle implements MemberLifecycle {
       }
       await step("joining the cluster", () => runtime.driver.start(signal));
       await step("waiting for partition leaders", () => awaitLeaders(runtime, signal));
-      watch?.stop();
+      if (watch !== undefined) await watch.finish();
       await this.#claim?.restore(signal);
       this.early.release();
     } catch (error) {
       watch?.stop();
-      this.#closing ??= runtime.driver.close(false).finally(() => this.#closed());
+      const returns = backend.durable && watch?.changed.aborted === true;
+      this.#closing ??= runtime.driver.close(returns).finally(() => this.#closed());
       await this.#closing;
       if (runtime.driver.superseded !== undefined) throw runtime.driver.superseded;
       throw error instanceof StoppedError && runtime.failure !== undefined

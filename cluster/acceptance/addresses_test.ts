@@ -162,6 +162,14 @@ describe("an unnamed member", () => {
     }
   }
 
+  it("gives way to a voter before any controller has answered", async () => {
+    const machines = await started();
+    machines.kill("bc");
+    const newcomer = machines.start("n", { on: "c" });
+    await machines.advance(3_000);
+    assertMatch(newcomer.cluster.self.name, /^10\.0\.0\.3:1-[0-9a-f]{6}$/);
+  });
+
   it("returns as a new member without its volume, and keeps that name", async () => {
     const machines = await started();
     machines.wipe("c");

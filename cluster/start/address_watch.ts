@@ -28,30 +28,42 @@ export interface AddressWatch {
   /** Aborts with cause and remedy once two detections in a row have found one new address. */
   readonly changed: AbortSignal;
   stop(): void;
+  /** Detects once more, since the network that lets a start end may have just come up. @throws The reason of `changed`. */
+  finish(): Promise<void>;
 }
 
 /** Starts a watch. */
 export function watchAddress({ addr, detect, clock }: AddressWatchOptions): AddressWatch {
   const [changed, stopped] = [new AbortController(), new AbortController()];
-  let last = addr;
-  const check = async (): Promise<void> => {
+  const find = async (): Promise<string> => {
     const found = await detect(stopped.signal).catch(() => addr);
-    if (stopped.signal.aborted) return;
     // Loopback is what remains while no other seed resolves.
-    const current = isLoopbackAddr(found) ? addr : found;
-    if (current !== addr && current === last) {
-      return changed.abort(
-        new Error(
-          `Cannot join as this member's address has changed from ${addr} to ${current} during its start: ` +
-            "start it again, and to avoid this, start it after the network or set CK_ADVERTISE",
-        ),
-      );
-    }
-    last = current;
-    cancel = clock.setTimer(INTERVAL_MS, check);
+    return isLoopbackAddr(found) ? addr : found;
   };
-  let cancel = clock.setTimer(INTERVAL_MS, check);
-  return { changed: changed.signal, stop: () => (cancel(), stopped.abort()) };
+  const check = async (): Promise<void> => {
+    const current = await find();
+    if (current === addr || current !== await find() || stopped.signal.aborted) return;
+    changed.abort(
+      new Error(
+        `Cannot join as this member's address has changed from ${addr} to ${current} during its start: ` +
+          "start it again, and to avoid this, start it after the network or set CK_ADVERTISE",
+      ),
+    );
+  };
+  const tick = async (): Promise<void> => {
+    await check();
+    if (!stopped.signal.aborted) cancel = clock.setTimer(INTERVAL_MS, tick);
+  };
+  let cancel = clock.setTimer(INTERVAL_MS, tick);
+  const stop = (): void => (cancel(), stopped.abort());
+  return {
+    changed: changed.signal,
+    stop,
+    async finish() {
+      await check().finally(stop);
+      changed.signal.throwIfAborted();
+    },
+  };
 }
 
 /**

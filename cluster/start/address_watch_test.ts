@@ -31,8 +31,16 @@ describe("watchAddress", () => {
   });
 
   it("detects nothing once it is stopped", async () => {
-    const results = [PRIVATE, PRIVATE];
-    assertEquals([(await watched(results, 3_000)).aborted, results], [false, [PRIVATE]]);
+    const results = [PUBLIC, PRIVATE, PRIVATE];
+    assertEquals([(await watched(results, 3_000)).aborted, results], [false, [PRIVATE, PRIVATE]]);
+  });
+
+  it("detects once more when the start ends", async () => {
+    const { clock } = new SimProcess(new VirtualTime());
+    const finish = (found) =>
+      watchAddress({ addr: PUBLIC, detect: () => Promise.resolve(found), clock }).finish();
+    await finish(PUBLIC);
+    await assertRejects(() => finish(PRIVATE), Error, "address has changed");
   });
 });
 

@@ -213,7 +213,7 @@ export class MemberSession {
     const { identity: { name }, profile } = this.#options;
     const remedy = detail === profile().addr
       ? `this one advertises that address too, so ${ADVERTISE_REMEDY}`
-      : "give this one another name";
+      : `give this one another name${profile().disk ? " and an empty directory" : ""}`;
     const message = reason === "nameTaken"
       ? `Cannot join as the name must be free: ${name.value} runs at ${detail}: ${remedy}`
       : `Cannot join as the settings must be the cluster's: ${detail}`;

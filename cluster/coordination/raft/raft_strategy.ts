@@ -176,7 +176,7 @@ export class RaftStrategy extends SessionStrategy implements Strategy {
         }
       },
       observeHello: (hello) => {
-        this.#identity.group?.observeHello(hello);
+        this.#identity.observeHello(hello);
         this.#guard.observe(hello);
         return this.#historyGuard.observe(hello);
       },
