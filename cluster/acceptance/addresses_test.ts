@@ -177,6 +177,10 @@ describe("an unnamed member", () => {
     const { name } = machines.of("c").cluster.self;
     assert(name.startsWith(`${addrOf("c")}-`), name);
     await assertServes(machines, 3);
+    assertMatch(
+      machines.of("a").cluster.health.reasons.join("\n"),
+      /a new member runs at the address of "10\.0\.0\.3:1", without its directory.*remove it/,
+    );
     machines.kill("c");
     machines.start("c");
     await assertServes(machines, 3);

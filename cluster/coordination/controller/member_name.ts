@@ -47,7 +47,7 @@ export class MemberName {
       ? "memory"
       : Math.floor(random() * 2 ** 24).toString(16).padStart(6, "0");
     this.#value = `${name}-${suffix}`;
-    logger.info("takes another name, as its address names a member with another directory", {
+    logger.warn("takes another name, as its address names a member with another directory", {
       name: this.#value,
     });
   }

@@ -88,6 +88,7 @@ for (const { strategy, needs, start, optionsOf, pinned, drop, copy } of SERVICES
       await first.close();
       const joining = join("newcomer", listen);
       await members.logged(/takes another name/);
+      await members.logged(/only on the disks of "127\.0\.0\.1:\d+": start one with its directory/);
       const [owner, newcomer] = await Promise.all([join("owner", "127.0.0.1:0"), joining]);
       assertEquals(owner.self.name, listen);
       assert(newcomer.self.name.startsWith(`${listen}-`), newcomer.self.name);

@@ -9,7 +9,10 @@ import {
   unwritablePartitions,
 } from "../../coordination/core/replicas/min_replicas.ts";
 import { describeDisplaced } from "../../coordination/core/replicas/displaced.ts";
-import { describeRecovery } from "../../coordination/core/replicas/recovery.ts";
+import {
+  describeRecovery,
+  replacedDirectories,
+} from "../../coordination/core/replicas/recovery.ts";
 import {
   hasHandedOff,
   type MemberId,
@@ -101,6 +104,9 @@ export function healthOf(
     ...members.filter(({ disk }) => disk === "fails")
       .map(({ name }) => `the disk of ${name} takes no writes: free space on it, or replace it`),
     ...down.length === 0 ? [] : [`unreachable: ${listed(down.map(({ name }) => name), ", ")}`],
+    ...replacedDirectories(state).map(({ name }) =>
+      `a new member runs at the address of "${name}", without its directory: start "${name}" with that directory, or remove it`
+    ),
     ...underReplicated === 0
       ? []
       : [`${count(underReplicated)} with fewer than ${targetReplicas} replicas`],

@@ -63,11 +63,22 @@ export function describeRecovery(state: State): string | undefined {
   }
   const absent = partitions.filter((id) => awaitsAbsentDisk(state, id))
     .flatMap((id) => absentDisks(state, id));
+  if (replacedDirectories(state).length > 0) {
+    absent.push(...awaited.filter((id) => hasOnlyDurableReplica(state, id)));
+  }
   return absent.length === 0
     ? undefined
     : `some partitions are only on the disks of ${
       names(absent)
     }: start one with its directory, or remove them all to give up that data`;
+}
+
+/** The members that are down, and at whose address an unnamed member has started without their directory. */
+export function replacedDirectories({ members }: State): readonly MemberRecord[] {
+  return members.filter(({ session, disk, addr }) =>
+    session === undefined && disk !== undefined &&
+    members.some((one) => one.session && one.addr === addr && one.name.startsWith(`${addr}-`))
+  );
 }
 
 function isAbsentDisk(member: MemberRecord | undefined): boolean {
