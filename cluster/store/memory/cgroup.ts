@@ -1,6 +1,6 @@
 /**
- * The memory limit of this process's control groups on Linux. Runtimes report only the innermost
- * group's limit, and Deno only that of cgroup v2.
+ * The hard memory limit of this process's control groups on Linux. Runtimes report only the innermost
+ * group's limit, and Deno only that of cgroup v2. Node and Bun report a soft limit if it is lower.
  *
  * @module
  */
@@ -8,16 +8,16 @@
 const MOUNT = "/sys/fs/cgroup";
 
 /**
- * The tightest limit of the process's group and its visible ancestors, or `Infinity`.
+ * The tightest hard limit of the process's group and its visible ancestors, or `Infinity`.
  *
  * @param read Returns a file's text, or an empty string if it is unreadable.
+ * @param reportedBytes The runtime's answer, or 0. It counts only if no limit's file is readable.
  */
-export function cgroupLimitBytes(read: (path: string) => string): number {
+export function cgroupLimitBytes(read: (path: string) => string, reportedBytes: number): number {
   const limits = read("/proc/self/cgroup").split("\n").flatMap((line) => {
     const [, controllers, path = ""] = /^\d+:([^:]*):(\/.*)$/.exec(line) ?? [];
     if (controllers === "") {
-      return lineageOf(MOUNT, path)
-        .flatMap((group) => [read(`${group}/memory.max`), read(`${group}/memory.high`)]);
+      return lineageOf(MOUNT, path).map((group) => read(`${group}/memory.max`));
     }
     if (!controllers?.split(",").includes("memory")) return [];
     return lineageOf(`${MOUNT}/memory`, path).flatMap((group) => [
@@ -26,6 +26,7 @@ export function cgroupLimitBytes(read: (path: string) => string): number {
       /^hierarchical_memory_limit (\d+)/m.exec(read(`${group}/memory.stat`))?.[1],
     ]);
   });
+  if (!limits.some((text) => text?.trim())) return reportedBytes || Infinity;
   return Math.min(...limits.map(Number).filter((bytes) => bytes > 0));
 }
 

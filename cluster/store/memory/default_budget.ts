@@ -2,7 +2,7 @@ import process from "node:process";
 import { isGranted } from "../../../kit/environment.ts";
 import { cgroupLimitBytes } from "./cgroup.ts";
 
-const IS_DENO = "Deno" in globalThis;
+export const IS_DENO: boolean = "Deno" in globalThis;
 const GIB = 1024 ** 3;
 /** About the resident memory of a member on Deno under sustained writes, without its data. */
 const DENO_OVERHEAD_BYTES = 224 * 1024 ** 2;
@@ -71,11 +71,11 @@ function heapLimitBytes(): number {
   return process.getBuiltinModule("node:v8").getHeapStatistics().heap_size_limit;
 }
 
-function memoryLimitBytes(): number {
+/** The hard limit of the container, or the machine's memory. Unlike {@link processMemory}, it does not load `node:v8`. */
+export function memoryLimitBytes(): number {
   if (!isGranted({ name: "sys", kind: "systemMemoryInfo" })) return Infinity;
   return Math.min(
-    cgroupLimitBytes(readSystemFile),
-    process.constrainedMemory?.() || Infinity,
+    cgroupLimitBytes(readSystemFile, process.constrainedMemory?.() ?? 0),
     process.getBuiltinModule("node:os").totalmem() || Infinity,
   );
 }
