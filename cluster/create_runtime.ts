@@ -19,6 +19,7 @@ import { SERVICES } from "./service_table.ts";
 import { warnAboutEnvironment } from "./start/environment_warnings.ts";
 import { onProcessExit } from "./start/process_exit.ts";
 import { announceExit, serveExits } from "./coordination/exits.ts";
+import { collectNearLimit } from "./store/memory/collector.ts";
 import { Persistence } from "./store/server/persistence.ts";
 import { memberTransport } from "./start/member_transport.ts";
 import { systemEnvironment } from "./coordination/environment.ts";
@@ -168,6 +169,7 @@ export function createRuntime(
   serveExits(runtime);
   serveSeen(runtime);
   if (simulatedHost === undefined) runtime.strategy.turns?.turnListeners.add(reportTurn);
+  if (simulatedHost === undefined) runtime.calls.onStop(collectNearLimit(clock));
   if (ownsProcess) {
     runtime.calls.onStop(onProcessExit((isCertain) => {
       if (isCertain) runtime.calls.stop();

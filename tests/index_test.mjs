@@ -219,6 +219,7 @@ import "../cluster/store/full_disk_test.ts";
 import "../cluster/store/limits_test.ts";
 import "../cluster/store/local_reads_test.ts";
 import "../cluster/store/memory/cgroup_test.ts";
+import "../cluster/store/memory/collector_test.ts";
 import "../cluster/store/prefixes_test.ts";
 import "../cluster/store/server/comparisons_test.ts";
 import "../cluster/store/server/drain_test.ts";

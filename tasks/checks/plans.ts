@@ -164,6 +164,7 @@ export async function releasePlan(seed: number): Promise<Plan> {
       "bullmq:failures",
       "zones:failures",
       "disks:failures",
+      ...RUNTIMES.map((name) => `memory:failures --runtime ${name}`),
       "soak:data",
       "trials:objects --short",
     ]

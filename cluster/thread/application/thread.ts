@@ -18,6 +18,7 @@ import { readVariables } from "../../../kit/environment.ts";
 import { callGuarded } from "../../../kit/guard.ts";
 import type { KeepAlive } from "../../../kit/keep_alive.ts";
 import { isClusterWorker } from "../../start/cluster_worker.ts";
+import { collectNearLimit } from "../../store/memory/collector.ts";
 import { type EngineMessage, type Envelope, isEnvelope } from "../protocol.ts";
 import { COUNTER, type SharedMemory } from "../shared_memory.ts";
 import { wordOf } from "../../../kit/pure/words.ts";
@@ -114,16 +115,22 @@ export function startWorker(
   } catch (cause) {
     throw startFailure(cause);
   }
+  const environment = systemEnvironment(keepAlive);
+  const stopCollecting = collectNearLimit(environment.clock);
   return {
     // A context of its own has the engine's wall clock, even if a test has replaced `Date`.
-    environment: { ...systemEnvironment(keepAlive), wallMs: runInNewContext("Date.now") },
+    environment: { ...environment, wallMs: runInNewContext("Date.now") },
     dateMs: () => Date.now(),
     send(batch) {
       const message = { ckEngine: packBatch(batch) };
       worker.postMessage(message);
       sent?.push(message);
     },
-    terminate: () => (sent = undefined, worker.terminate()),
+    terminate() {
+      sent = undefined;
+      stopCollecting();
+      return worker.terminate();
+    },
   };
 }
 

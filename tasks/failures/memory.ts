@@ -1,0 +1,115 @@
+// deno-lint-ignore-file no-console
+/**
+ * `deno task memory:failures [--runtime deno|bun|node] [--only plain|dir|thread|dir+thread] [--bytes N]
+ * [--limit MIB]`: three members, each in a cgroup of the smallest documented size, get writes of 100 B
+ * to 500 kB until the store is full. Then one restarts, and loads or receives all data again. The
+ * kernel may kill none. Needs root on Linux.
+ * Exit codes: 0 success, 1 failure, 2 usage error.
+ */
+import { assert, assertEquals } from "@std/assert";
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import process from "node:process";
+import { parseArgs } from "node:util";
+import { listenablePorts } from "../../cluster/coordination/etcd/client/_harness.ts";
+import { endProgramsAtExit, Program } from "../../tests/support/program.ts";
+import type { Remote } from "../../tests/support/remote.ts";
+import { runtime, type RuntimeName, RUNTIMES } from "../runtimes.ts";
+import { choice, help, integerFlag, parseOrExit, usage } from "../usage.ts";
+import { Container } from "./memory/container.ts";
+import type { member } from "./memory/member.ts";
+
+const ACTION = "run the trials of memory";
+const MIB = 1024 * 1024;
+const MODES = ["plain", "dir", "thread", "dir+thread"] as const;
+const VALUE_BYTES = [100, 10_000, 500_000];
+/** The minimums that the manual states. */
+const SMALLEST_MIB = 256, SMALLEST_THREADED_MIB = 320;
+const TIMEOUT_MS = 600_000;
+const MEMBER = new URL("memory/member.ts", import.meta.url);
+
+interface Trial {
+  readonly name: RuntimeName;
+  readonly mode: typeof MODES[number];
+  readonly valueBytes: number;
+  readonly limitMib: number;
+}
+
+/** @returns Whether it passed. */
+async function runTrial({ name, mode, valueBytes, limitMib }: Trial): Promise<boolean> {
+  await using stack = new AsyncDisposableStack();
+  const flags = name === "deno" ? ["run", "-A", "--no-check"] : ["--conditions=source"];
+  const command = [await runtime(name), ...flags, MEMBER];
+  const root = mkdtempSync(`${tmpdir()}/ck-memory-`);
+  stack.defer(() => rmSync(root, { recursive: true }));
+  const addrs = (await listenablePorts(3)).map((port) => `127.0.0.1:${port}`);
+  const containers = addrs.map(() => stack.use(new Container(limitMib * MIB)));
+  let peakBytes = 0;
+  const sampler = setInterval(() => {
+    peakBytes = Math.max(peakBytes, ...containers.map(({ anonymousBytes }) => anonymousBytes));
+  }, 20);
+  stack.defer(() => clearInterval(sampler));
+
+  const members: Remote<typeof member>[] = [];
+  const start = (i: number): Promise<void> => {
+    const program = new Program([...containers[i]!.prefix, ...command], { timeoutMs: TIMEOUT_MS });
+    members[i] = stack.use(program) as Remote<typeof member>;
+    return members[i].call("join", addrs[i]!, addrs, {
+      ...(mode.includes("dir") && { dir: `${root}/${i}` }),
+      thread: mode.includes("thread"),
+    });
+  };
+  const label = `${name}, ${mode}, ${valueBytes} B in ${limitMib} MiB`;
+  const peaks: string[] = [];
+  const endStep = (step: string): void => {
+    peaks.push(`${step} ${Math.round(peakBytes / MIB)} MiB`);
+    peakBytes = 0;
+  };
+  try {
+    await Promise.all(addrs.map((_, i) => start(i)));
+    const count = await members[0]!.call("fill", valueBytes, valueBytes < 1_000 ? 256 : 8);
+    endStep("writes");
+    await members[1]!.call("leave");
+    await members[1]![Symbol.asyncDispose]();
+    await start(1);
+    assertEquals(await members[1]!.call("size"), count);
+    endStep("restart");
+    assert(members.every(({ running }) => running), "a member was killed");
+    console.log(`${label}: full after ${count} writes; peaks: ${peaks.join(", ")}`);
+    return true;
+  } catch (error) {
+    const exits = members.map(({ code }) => code ?? "running").join(", ");
+    endStep("then");
+    console.log(`${label}: FAILED (${exits}); peaks: ${peaks.join(", ")}\n${error}`);
+    return false;
+  }
+}
+
+help(import.meta.url);
+const text = { type: "string" } as const;
+const options = { runtime: text, only: text, bytes: text, limit: text };
+const flags = parseOrExit(ACTION, () => parseArgs({ options })).values;
+const names = flags.runtime ? [choice(ACTION, "runtime", flags.runtime, RUNTIMES)] : RUNTIMES;
+const modes = flags.only ? [choice(ACTION, "only", flags.only, MODES)] : MODES;
+const sizes = flags.bytes ? [integerFlag(ACTION, "bytes", flags.bytes, 1)] : VALUE_BYTES;
+const limit = flags.limit ? integerFlag(ACTION, "limit", flags.limit, 1) : undefined;
+try {
+  new Container(MIB)[Symbol.dispose]();
+} catch (error) {
+  usage(
+    `Cannot ${ACTION} as this process may not create cgroups, which needs root on Linux: ${error}`,
+  );
+}
+endProgramsAtExit();
+let passed = 0, failed = 0;
+for (const name of names) {
+  for (const mode of modes) {
+    for (const valueBytes of sizes) {
+      const limitMib = limit ?? (mode.includes("thread") ? SMALLEST_THREADED_MIB : SMALLEST_MIB);
+      if (await runTrial({ name, mode, valueBytes, limitMib })) passed++;
+      else failed++;
+    }
+  }
+}
+console.log(`memory:failures: ${passed} passed, ${failed} failed`);
+process.exit(failed === 0 ? 0 : 1);
