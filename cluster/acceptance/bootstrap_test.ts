@@ -92,6 +92,18 @@ describe("bootstrap", () => {
     machines.assertOneCluster("abc");
   });
 
+  it("a seed whose lookup is merely slow is not called wrong", async () => {
+    const machines = new Machines({
+      seeds: ["app:1"],
+      raft: { resolve: () => new Promise(() => {}) },
+    });
+    const a = machines.start("a");
+    await machines.advance(3_000);
+    assertSays(a, /^waits for the first answer of DNS/);
+    await machines.advance(30_000);
+    assertSays(a, /^cannot resolve app:1/);
+  });
+
   it("a DNS name that resolves only to this member needs minClusterSize", async () => {
     const machines = new Machines(byName(() => "a"));
     const a = machines.start("a");

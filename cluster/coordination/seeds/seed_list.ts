@@ -51,6 +51,7 @@ export class SeedList {
   /** Names that have resolved to several members. */
   readonly #many = new Set<string>();
   #failing = new Set<string>();
+  #hasListed = false;
   #stopped = false;
   #listing: Promise<void> | undefined;
   #cancel: () => void = () => {};
@@ -115,6 +116,7 @@ export class SeedList {
       if (!failing.has(source)) logger.warn("can look for members again", { source });
     }
     this.#failing = failing;
+    this.#hasListed = true;
     this.#cancel = clock.setTimer(
       hasQuorum() ? WORKING_MS : SEARCHING_MS,
       () => void this.refresh(),
@@ -149,6 +151,7 @@ export class SeedList {
     const { seeds, discovery, minClusterSize, isPod } = this.#options;
     const unknown = seeds.find((seed) => this.#isName(seed) && !this.#resolved.has(seed));
     if (unknown !== undefined) {
+      if (!this.#hasListed) return "waits for the first answer of DNS for its seeds";
       return isPod
         ? `cannot resolve ${unknown}. In Kubernetes: a headless Service with publishNotReadyAddresses, or discovery`
         : `cannot resolve ${unknown}: start that member, or correct the seeds`;
