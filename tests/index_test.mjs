@@ -645,6 +645,7 @@ for (
     "examples/cluster/server-side_test.ts",
     "examples/cluster/settings_test.ts",
     "examples/demo/story_test.ts",
+    "examples/deploy/files_test.ts",
     "examples/deploy/server_test.ts",
     "examples/objects/examples_test.ts",
     "examples/outbox/postgres_test.ts",

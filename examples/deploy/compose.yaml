@@ -1,27 +1,45 @@
-# Compose replaces all containers at once, so each member needs a volume.
+# Three members with a volume each: data survives a stop of all. See docs/operating/containers.md.
 x-member: &member
-  image: shop # yours, which runs server.ts
+  image: shop
+  pull_policy: never
   restart: unless-stopped
   stop_grace_period: 30s # more than drainTimeoutMs; the default is 10 s
+  read_only: true
+  mem_limit: 256m
 
 x-environment: &environment
-  CLUSTER_SEEDS: a:7946,b:7946,c:7946
-  CLUSTER_SECRET: ${CLUSTER_SECRET:?put a long random text into .env}
-  DATA_DIR: /data/cluster
+  CK_SEEDS: a:7946,b:7946,c:7946
+  CK_SECRET: ${CK_SECRET:?put a long random string into .env}
+  CK_ENCRYPTION: required
+  CK_DIR: /data/cluster
 
 services:
   a:
     <<: *member
-    environment: { <<: *environment, MEMBER: a }
-    volumes: ["a:/data"]
-    ports: ["8080:8080", "127.0.0.1:8081:8081"]
+    build: # the other services use this image too
+      dockerfile: Dockerfile.${RUNTIME:-deno}
+      args: [BASE_IMAGE]
+    environment: { <<: *environment, CK_MEMBER: a }
+    volumes: ["data-a:/data"] # Compose would read `a:/data` as a Windows drive
+    ports: ["8001:8080", "127.0.0.1:8081:8081"]
   b:
     <<: *member
-    environment: { <<: *environment, MEMBER: b }
-    volumes: ["b:/data"]
+    environment: { <<: *environment, CK_MEMBER: b }
+    volumes: ["data-b:/data"]
+    ports: ["8002:8080"]
   c:
     <<: *member
-    environment: { <<: *environment, MEMBER: c }
-    volumes: ["c:/data"]
+    environment: { <<: *environment, CK_MEMBER: c }
+    volumes: ["data-c:/data"]
+    ports: ["8003:8080"]
 
-volumes: { a: {}, b: {}, c: {} }
+  # For `docker compose run`. In a member's container, the command would use that member's memory.
+  ck-cluster:
+    profiles: [tools]
+    image: shop
+    pull_policy: never
+    entrypoint: [ck-cluster]
+    healthcheck: { disable: true }
+    environment: { <<: *environment, CLUSTER_URL: "a:7946,b:7946,c:7946" }
+
+volumes: { data-a: {}, data-b: {}, data-c: {} }

@@ -47,7 +47,8 @@ spec:
           lifecycle:
             preStop: { sleep: { seconds: 5 } } # load balancers drop the pod meanwhile
           env:
-            - { name: MEMBER, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
+            - { name: CK_MEMBER, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
             - { name: POD_IP, valueFrom: { fieldRef: { fieldPath: status.podIP } } }
-            - { name: CLUSTER_SECRET, valueFrom: { secretKeyRef: { name: shop, key: secret } } }
+            - { name: CK_SECRET, valueFrom: { secretKeyRef: { name: shop, key: secret } } }
+            - { name: CK_MIN_CLUSTER_SIZE, value: "3" }
             - { name: SERVICE, value: shop-members }

@@ -1,26 +1,27 @@
-// A member in a container: port 7946 for the members, 8080 for your users, 8081 for probes, metrics and the page.
+// A member in a container: port 7946 is for the members and `ck-cluster`, 8080 for your users, and
+// 8081 for probes, metrics and the dashboard, which stay without TLS.
 import process from "node:process";
 import { Hono } from "hono";
-import { Cluster, listen, raft } from "@ck/cluster";
+import { Cluster, listen } from "@ck/cluster";
 import { kubernetesPeers } from "@ck/cluster/discovery";
 import { certificateFiles } from "@ck/cluster/transport";
 
-const { MEMBER, SERVICE, DATA_DIR, TLS_DIR, POD_IP } = process.env; // the library reads POD_IP, CLUSTER_SECRET and CLUSTER_SEEDS
+// The library itself reads CK_SEEDS, CK_SECRET, CK_MEMBER, CK_DIR and CK_MIN_CLUSTER_SIZE.
+const { CK_ADVERTISE, SERVICE, TLS_DIR, POD_IP } = process.env;
 const certificates = TLS_DIR && certificateFiles({
   ca: `${TLS_DIR}/ca.crt`,
   cert: `${TLS_DIR}/tls.crt`,
   key: `${TLS_DIR}/tls.key`,
 });
 const cluster = new Cluster({
-  name: MEMBER!,
-  advertiseAddr: ":7946",
-  coordination: raft(DATA_DIR ? { dir: DATA_DIR } : {}),
+  advertiseAddr: CK_ADVERTISE || ":7946",
   ...SERVICE &&
-    {
-      discovery: kubernetesPeers({ service: SERVICE, portName: "members", port: 7946 }),
-      minClusterSize: 3,
-    },
+    { discovery: kubernetesPeers({ service: SERVICE, portName: "members", port: 7946 }) },
   ...certificates && { tls: { certificates, serverName: "shop-members" } },
+});
+// Compose and systemd restart only a process that has ended.
+cluster.addEventListener("healthChange", ({ detail }) => {
+  if (detail.failed) process.exit(1);
 });
 
 const app = new Hono().post("/visits/:page", async (c) => {
@@ -30,10 +31,11 @@ const app = new Hono().post("/visits/:page", async (c) => {
 const operations = new Hono()
   .route("/cluster", cluster.api())
   .route("/", cluster.metricsRoutes());
+const members = new Hono().route("/", cluster.routes()).route("/", operations);
 
 const hostname = POD_IP?.includes(":") ? "::" : "0.0.0.0"; // the family of the advertised address
 const mutual = certificates && { tls: { certificates, requestClientCert: true } };
-await listen({ hostname, port: 7946, fetch: cluster.routes().fetch, ...mutual });
+await listen({ hostname, port: 7946, fetch: members.fetch, ...mutual });
 await listen({ hostname, port: 8080, fetch: app.fetch });
 await listen({ hostname, port: 8081, fetch: operations.fetch });
 

@@ -9,7 +9,9 @@ import { hostPort } from "../../kit/pure/ip.ts";
 import { freePorts } from "../../tests/_free_ports.ts";
 import { MemberProcess } from "../../tests/_harness_members.ts";
 import { needs } from "../../tests/_needs.ts";
+import { Program, thisRuntime } from "../../tests/support/program.ts";
 
+const SECRET = "s".repeat(32);
 const text = (name: string) => readFileSync(new URL(name, import.meta.url), "utf8");
 
 /** Three pods of a manifest as processes, each with ports of its own on loopback. */
@@ -43,8 +45,8 @@ async function pods(manifest: string, ip: string) {
         KUBERNETES_SERVICE_PORT: String(api.port),
         TLS_DIR: dir,
       };
-      const filled = { MEMBER: `shop-${pod}`, POD_IP: ip, CLUSTER_SECRET: "s".repeat(32) };
-      for (const { name, value = filled[name as "MEMBER"] } of container.env) {
+      const filled = { CK_MEMBER: `shop-${pod}`, POD_IP: ip, CK_SECRET: SECRET };
+      for (const { name, value = filled[name as "CK_MEMBER"] } of container.env) {
         env[name] = value.replace(/^\/data/, `${dir}/${pod}`);
       }
       const program = text("server.ts")
@@ -76,6 +78,16 @@ async function pods(manifest: string, ip: string) {
       const url = `http://${hostPort(ip, portOf(pod, "http"))}/visits/home`;
       return await (await fetch(url, { method: "POST" })).text();
     },
+    /** The command line has the pods' certificate and secret. */
+    backUp(pod: number) {
+      return new Program([
+        ...thisRuntime(),
+        new URL("../../cli/mod.ts", import.meta.url),
+        ...["backup", `${dir}/shop.backup`],
+        ...["--url", `https://${hostPort(ip, portOf(pod, "members"))}/cluster`],
+        ...["--ca", `${dir}/ca.crt`, "--cert", `${dir}/tls.crt`, "--key", `${dir}/tls.key`],
+      ], { env: { CK_SECRET: SECRET }, timeoutMs: 60_000 }).ended;
+    },
     async [Symbol.asyncDispose]() {
       await Promise.all(running.map((one) => one.end("SIGKILL")));
       await api.close();
@@ -96,7 +108,7 @@ describe("examples/deploy", needs("posix", "net", "read", "write", "run", "env",
       ],
     ]] as const
   ) {
-    it(`${manifest}: pods meet at ${ip} by mutual TLS, pass their probes, and keep data when ${replaced.length} restart`, async () => {
+    it(`${manifest}: pods meet at ${ip} by mutual TLS, pass their probes, keep data when ${replaced.length} restart, and can be backed up`, async () => {
       await using all = await pods(manifest, ip);
       for (const pod of [0, 1, 2]) all.start(pod);
       for (const pod of [0, 1, 2]) {
@@ -109,6 +121,8 @@ describe("examples/deploy", needs("posix", "net", "read", "write", "run", "env",
       for (const pod of replaced) all.start(pod);
       await all.probe(0, "readinessProbe");
       assertEquals(await all.visit(0), "4");
+      const { code, output } = await all.backUp(0);
+      assertEquals(code, 0, output);
     });
   }
 });

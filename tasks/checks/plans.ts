@@ -172,6 +172,9 @@ export async function releasePlan(seed: number): Promise<Plan> {
     security: ["noise", "memory", "exit", "proxy Node", "proxy RaftNode", "proxy Cluster"].map((
       args,
     ) => task("exclusive", `security ${args}`, ONLINE)),
+    containers: ["deno", "bun"].map((name) =>
+      task("exclusive", `containers:check ${name}`, ONLINE)
+    ),
     kubernetes: [task("exclusive", "kubernetes:check", ONLINE)],
     windows: ["tutorial failover dir backup", "test", "quick demo"]
       .map((parts) => task("exclusive", `windows:check ${parts}`, ONLINE)),

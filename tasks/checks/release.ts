@@ -4,7 +4,7 @@
  * It also leaves out those that `deno task ci` has passed in full on the same sources.
  * Repeat what a fix can affect with `--again`. The parts are `released`, `static`, `install`,
  * `plain`, `demos`, `interop`, `failures`, `network`, `deno`, `bun`, `node`, `threaded`, `security`,
- * `kubernetes`, `windows`, `docs`, `simulation` and `planted`.
+ * `containers`, `kubernetes`, `windows`, `docs`, `simulation` and `planted`.
  *
  *     --list         prints the jobs that would run
  *     --only REGEX   selects jobs by their command

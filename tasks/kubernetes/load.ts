@@ -1,15 +1,13 @@
 /**
- * Users of the shop. They increment counters through the ready endpoints of its Service, as
- * kube-proxy would route them, and never retry.
+ * Users of the shop. They increment counters through its ready endpoints, as kube-proxy or a load
+ * balancer would route them, and never retry. The check of containers uses them too.
  *
  * @module
  */
 import { setTimeout as delay } from "node:timers/promises";
-import { type Api, type EndpointSlice, type List, slicesPath } from "./api.ts";
 import { repeat, until } from "./processes.ts";
 
 const COUNTERS = 100;
-const REQUEST_EVERY_MS = 200;
 const REQUEST_TIMEOUT_MS = 20_000;
 
 /** A counter has at most one request in flight. */
@@ -33,23 +31,54 @@ export interface FailedRequest {
   readonly cause: string;
 }
 
-/** Sends five requests a second, and checks each response. */
+/** A server that is ready for requests. */
+export interface Endpoint {
+  readonly ip: string;
+  readonly port: number;
+}
+
+/** The values that a counter may have. */
+export interface Range {
+  readonly min: number;
+  readonly max: number;
+}
+
+/** Options of {@link Load}. */
+export interface LoadOptions {
+  /** The time between requests. Default: 200. */
+  readonly everyMs?: number;
+  /** The counters' values at the start. Default: all 0. */
+  readonly initial?: readonly Range[];
+}
+
+/** Sends requests at a steady rate, and checks each response. */
 export class Load implements Disposable {
   readonly failures: FailedRequest[] = [];
   /** Acknowledged writes that were lost, and writes that counted twice. */
   readonly violations: string[] = [];
-  readonly #counters: readonly Counter[] = Array.from(
-    { length: COUNTERS },
-    (_, i) => ({ page: `page-${i}`, isBusy: false, value: 0, uncertain: 0, sentAtMs: 0 }),
-  );
+  readonly #counters: readonly Counter[];
+  readonly #everyMs: number;
   readonly #abort: AbortController = new AbortController();
   readonly #log: (line: string) => void;
-  #endpoints: readonly { readonly ip: string; readonly port: number }[] = [];
+  #endpoints: readonly Endpoint[] = [];
   #requests = 0;
   #slowestMs = 0;
 
-  constructor(log: (line: string) => void) {
+  constructor(log: (line: string) => void, { everyMs = 200, initial }: LoadOptions = {}) {
     this.#log = log;
+    this.#everyMs = everyMs;
+    this.#counters = Array.from({ length: COUNTERS }, (_, i) => {
+      const { min, max } = initial?.[i] ?? { min: 0, max: 0 };
+      return { page: `page-${i}`, isBusy: false, value: min, uncertain: max - min, sentAtMs: 0 };
+    });
+  }
+
+  /** The values that the counters may have now. */
+  get ranges(): readonly Range[] {
+    return this.#counters.map(({ value, uncertain, isBusy }) => ({
+      min: value,
+      max: value + uncertain + Number(isBusy),
+    }));
   }
 
   get summary(): string {
@@ -57,13 +86,10 @@ export class Load implements Disposable {
       `and the slowest success took ${(this.#slowestMs / 1_000).toFixed(1)} s`;
   }
 
-  async start(api: Api, namespace: string): Promise<void> {
+  /** @param readyEndpoints Called every second. */
+  async start(readyEndpoints: () => Promise<readonly Endpoint[]>): Promise<void> {
     void repeat({ everyMs: 1_000, signal: this.#abort.signal, log: this.#log }, async () => {
-      const { items } = await api.get<List<EndpointSlice>>(slicesPath(namespace, "shop"));
-      this.#endpoints = items.flatMap(({ endpoints, ports }) =>
-        (endpoints ?? []).filter(({ conditions }) => conditions.ready)
-          .map(({ addresses }) => ({ ip: addresses[0]!, port: ports![0]!.port }))
-      );
+      this.#endpoints = await readyEndpoints();
     });
     await this.routable();
     void this.#run();
@@ -71,7 +97,7 @@ export class Load implements Disposable {
 
   /** Waits until requests have a pod to go to. */
   async routable(): Promise<void> {
-    await until("the Service has an endpoint", () => this.#endpoints.length > 0);
+    await until("an endpoint is ready", () => this.#endpoints.length > 0);
   }
 
   /** Waits until every counter has taken a new write, which also proves its earlier ones. */
@@ -83,12 +109,18 @@ export class Load implements Disposable {
     );
   }
 
+  /** Sends no more requests, and waits for those in flight. */
+  async stop(): Promise<void> {
+    this.#abort.abort();
+    await until("the requests have ended", () => this.#counters.every(({ isBusy }) => !isBusy));
+  }
+
   [Symbol.dispose](): void {
     this.#abort.abort();
   }
 
   async #run(): Promise<void> {
-    for (let i = 0; !this.#abort.signal.aborted; i++, await delay(REQUEST_EVERY_MS)) {
+    for (let i = 0; !this.#abort.signal.aborted; i++, await delay(this.#everyMs)) {
       const counter = this.#counters[i % COUNTERS]!;
       if (!counter.isBusy) void this.#increment(counter);
     }
@@ -100,7 +132,7 @@ export class Load implements Disposable {
     this.#requests++;
     counter.isBusy = true;
     try {
-      if (endpoint === undefined) throw new Error("no pod is ready");
+      if (endpoint === undefined) throw new Error("no endpoint is ready");
       const url = `http://${endpoint.ip}:${endpoint.port}/visits/${counter.page}`;
       const signal = AbortSignal.timeout(REQUEST_TIMEOUT_MS);
       const response = await fetch(url, {

@@ -8,7 +8,7 @@ import { randomBytes } from "node:crypto";
 import { appendFileSync, mkdirSync } from "node:fs";
 import type { Status } from "../../dashboard/status.ts";
 import { rootFolder } from "../runtimes.ts";
-import { isReady } from "./api.ts";
+import { type EndpointSlice, isReady, type List, slicesPath } from "./api.ts";
 import type { ControlPlane } from "./control_plane.ts";
 import { Kubelet, type KubeletOptions } from "./kubelet.ts";
 import { Load } from "./load.ts";
@@ -72,7 +72,13 @@ export class Shop implements AsyncDisposable {
     await this.kubectl("create", "secret", "generic", "shop", `--from-literal=secret=${secret}`);
     await this.apply("base", manifest);
     await this.settled();
-    await this.load.start(api, namespace);
+    await this.load.start(async () => {
+      const { items } = await api.get<List<EndpointSlice>>(slicesPath(namespace, "shop"));
+      return items.flatMap(({ endpoints, ports }) =>
+        (endpoints ?? []).filter(({ conditions }) => conditions.ready)
+          .map(({ addresses }) => ({ ip: addresses[0]!, port: ports![0]!.port }))
+      );
+    });
     await this.load.writesEverywhere();
   }
 

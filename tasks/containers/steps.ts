@@ -1,0 +1,98 @@
+/**
+ * The steps of the check, in order. Each continues with the containers of the one before.
+ *
+ * @module
+ */
+import { appendFileSync } from "node:fs";
+import process from "node:process";
+import { assert, assertEquals } from "@std/assert";
+import { until } from "../kubernetes/processes.ts";
+import type { Shop } from "./shop.ts";
+
+/** One operation on the running shop. */
+export interface Step {
+  readonly name: string;
+  /** The number of members afterwards. */
+  readonly size: number;
+  /** Whether requests may fail meanwhile. */
+  readonly isOutage?: true;
+  /** The number of containers that have crashed and restarted, afterwards. Default: 0. */
+  readonly restarts?: number;
+  run(shop: Shop): Promise<unknown>;
+}
+
+const NEW_RELEASE = "This is the new release.";
+
+export const STEPS: readonly Step[] = [{
+  name: "start",
+  size: 3,
+  async run(shop) {
+    const out = await shop.terminal.type("Start");
+    assert(/^123/m.test(out), `The three members did not count to 3:\n${out}`);
+    await shop.terminal.run("curl -fsS -o /dev/null localhost:8081/cluster");
+    await shop.terminal.run(
+      "docker compose run --rm --entrypoint sh ck-cluster -c '[ -e server.ts ] && [ ! -e .env ]'",
+    );
+    await shop.admitUsers();
+  },
+}, {
+  name: "backup",
+  size: 3,
+  async run(shop) {
+    const before = shop.load.ranges;
+    await shop.terminal.type("Back up");
+    shop.backedUp = shop.load.ranges.map(({ max }, i) => ({ min: before[i]!.min, max }));
+  },
+}, {
+  name: "update",
+  size: 3,
+  async run({ terminal }) {
+    appendFileSync(`${terminal.project}/server.ts`, `console.log("${NEW_RELEASE}");\n`);
+    await terminal.type("Update");
+    const logs = await terminal.run("docker compose logs");
+    assertEquals(logs.split(NEW_RELEASE).length - 1, 3, `Not all run the new release:\n${logs}`);
+  },
+}, {
+  name: "down and up",
+  size: 3,
+  isOutage: true,
+  run: ({ terminal }) => terminal.type("Stop and start"),
+}, {
+  name: "kill",
+  size: 3,
+  isOutage: true,
+  restarts: 1,
+  async run({ engine }) {
+    // An engine does not restart a container after `docker kill`.
+    const victim = (await engine.members())[0]!;
+    const { Pid } = (await engine.inspect(victim)).State;
+    assert(Pid > 1, `${victim.Names[0]} does not run`);
+    process.kill(Pid, "SIGKILL");
+    await until("it restarts", async () => (await engine.inspect(victim)).RestartCount > 0);
+  },
+}, {
+  name: "restore",
+  size: 3,
+  async run(shop) {
+    await shop.load.stop();
+    await shop.terminal.type("Restore");
+    await shop.admitUsers(shop.backedUp);
+  },
+}, {
+  name: "start one service",
+  size: 3,
+  async run(shop) {
+    await shop.load.stop();
+    await shop.terminal.run("docker compose down");
+    await shop.terminal.type("One service without volumes");
+    await shop.admitUsers();
+  },
+}, {
+  name: "scale up",
+  size: 6,
+  run: ({ terminal }) => terminal.type("Scale up"),
+}, {
+  name: "scale down",
+  size: 3,
+  run: ({ terminal }) => terminal.type("Scale down"),
+}];
