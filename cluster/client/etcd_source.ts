@@ -27,7 +27,7 @@ export function etcdSource(
   if (follow === undefined) {
     throw new TypeError(misuse("create a client", "'etcd' must be made by etcd()", etcd?.name));
   }
-  const views = new Views(() => "");
+  const views = new Views();
   let problems: readonly string[] = [];
   const accept = (state: State): readonly string[] => {
     if (state.partitions.length === 0) return ["the cluster has not begun yet"];

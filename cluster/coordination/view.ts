@@ -57,7 +57,6 @@ export interface ClusterView {
 
 /** Builds a member's views, reusing unchanged objects. */
 export class Views {
-  readonly #self: () => string;
   #members = new Map<MemberRecord, Member>();
   #records: readonly PartitionRecord[] = [];
   #view: ClusterView = Object.freeze({
@@ -66,18 +65,13 @@ export class Views {
     partitions: Object.freeze([]),
   });
 
-  /** @param self The local member's name, which is final before the first state has a member. */
-  constructor(self: () => string) {
-    this.#self = self;
-  }
-
-  /** The state as the application sees it. */
-  of(state: State): ClusterView {
+  /** The state as the application sees it. @param self The local member's name, if there is one. */
+  of(state: State, self?: string): ClusterView {
     if (state.version === this.#view.version) return this.#view;
     const before = this.#members;
     const members = new Map(
       state.members.filter(({ isNew }) => isNew === undefined)
-        .map((record) => [record, before.get(record) ?? memberOf(record, this.#self())]),
+        .map((record) => [record, before.get(record) ?? memberOf(record, self)]),
     );
     const byId = new Map([...members].map(([{ id }, member]) => [id, member]));
     const sameMembers = members.size === before.size &&
@@ -98,7 +92,7 @@ export class Views {
   }
 }
 
-function memberOf(record: MemberRecord, self: string): Member {
+function memberOf(record: MemberRecord, self: string | undefined): Member {
   const { name, addr, session, zone, weight, services, metadata } = record;
   return Object.freeze({
     name,

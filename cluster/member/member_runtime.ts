@@ -137,7 +137,7 @@ export class MemberRuntime implements DataContext, MemberEngine {
     this.persistence = options.persistence;
     this.unencryptedConnections = options.unencryptedConnections;
     this.pacer = memberPacer(this);
-    const views = new Views(() => this.name);
+    const views = new Views();
     this.view = views.of(NO_STATE);
     const driver = this.driver = new RuntimeDriver(this, views, options);
     this.strategy = this.local = options.strategy({

@@ -119,7 +119,7 @@ export class RuntimeDriver {
     const own = memberOf(state, strategy.member)?.session?.number;
     this.isCurrent ||= own !== undefined && own === strategy.session;
     if (!this.isCurrent || state === runtime.state) return;
-    const view = runtime.view = this.#views.of(soleReplicas.forView(state));
+    const view = runtime.view = this.#views.of(soleReplicas.forView(state), runtime.name);
     runtime.state = state;
     observe(() => {
       const events = this.#events.next({ state, view }, Math.round(runtime.wallMs()));

@@ -8,10 +8,10 @@ import { Views } from "../../coordination/view.ts";
 
 /** Returns a function that gives the event types of member `a` for each next state. */
 function feedOfA() {
-  const [feed, views] = [new EventFeed(), new Views(() => "a")];
+  const [feed, views] = [new EventFeed(), new Views()];
   return (state: State) => {
     feed.history.observe(state, 0);
-    return feed.next({ state, view: views.of(state) }, 0).map(({ type }) => type).join();
+    return feed.next({ state, view: views.of(state, "a") }, 0).map(({ type }) => type).join();
   };
 }
 

@@ -108,7 +108,7 @@ export class EngineMirror implements MemberEngine {
     this.status = status;
     this.timing = timingOf(this.leaseMs = status.leaseMs);
     this.#id = `${status.name} ${Math.floor(this.random() * 2 ** 52).toString(36)}`;
-    this.#views = new Views(() => this.name);
+    this.#views = new Views();
     this.view = this.#views.of(NO_STATE);
     this.leaderships = new MirroredLeaderships(this, shared, control);
     this.monitor = {
@@ -222,7 +222,7 @@ export class EngineMirror implements MemberEngine {
     if (state === undefined) return;
     this.watchers.changedSoon();
     this.state = patched(this.state, state.patch);
-    this.view = this.#views.of(patched(this.state, state.visible));
+    this.view = this.#views.of(patched(this.state, state.visible), this.name);
     this.leaderships.epochCounts = state.epochCounts;
   }
 
