@@ -70,7 +70,7 @@ export class Views {
     if (state.version === this.#view.version) return this.#view;
     const before = this.#members;
     const members = new Map(
-      state.members.filter(({ isNew }) => isNew === undefined)
+      state.members.filter(({ isNew }) => !isNew)
         .map((record) => [record, before.get(record) ?? memberOf(record, self)]),
     );
     const byId = new Map([...members].map(([{ id }, member]) => [id, member]));
@@ -117,7 +117,7 @@ function partitionOf(
     id: id as PartitionId,
     leader: first,
     replicas: Object.freeze(
-      first === undefined ? replicas : [first, ...replicas.filter((one) => one !== first)],
+      first ? [first, ...replicas.filter((one) => one !== first)] : replicas,
     ),
     adding: members.get(lagging.at(-1)?.member ?? ""),
   });
@@ -125,7 +125,7 @@ function partitionOf(
 
 /** Reuses the previous object if nothing visible changed. */
 function kept(before: Partition | undefined, after: Partition): Partition {
-  return before !== undefined && before.leader === after.leader && before.adding === after.adding &&
+  return before && before.leader === after.leader && before.adding === after.adding &&
       before.replicas.length === after.replicas.length &&
       before.replicas.every((member, i) => member === after.replicas[i])
     ? before
