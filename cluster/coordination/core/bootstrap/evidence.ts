@@ -23,9 +23,8 @@ export function isBefore(a: Sender, b: Sender): boolean {
     a.cluster?.position ?? NO_POSITION,
     b.cluster?.position ?? NO_POSITION,
   );
-  if (order !== 0) return order > 0;
   const byId = compareNames(memberId(a.name, a.incarnation), memberId(b.name, b.incarnation));
-  return (byId || compareNames(a.processId, b.processId)) < 0;
+  return order !== 0 ? order > 0 : (byId || compareNames(a.processId, b.processId)) < 0;
 }
 
 function newest(id: string, hellos: readonly Sender[]): Sender | undefined {
