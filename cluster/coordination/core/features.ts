@@ -142,6 +142,9 @@ const LEVELS = {
   updateTtl: 8,
   /** Heads in PostgreSQL move to rows whose key changes, so that a held snapshot does not slow writes down. */
   movedHeads: 8,
+
+  /** A partition records its history, and a durable replica is deleted only after a comparison with it. */
+  timelines: 9,
 } as const;
 
 /** The name of a feature. */

@@ -9,7 +9,7 @@ import { type Feature, hasFeature } from "./features.ts";
 import type { Profile, ProtocolRange, State } from "./state.ts";
 
 /** The highest protocol version of this release. */
-export const MAX_PROTOCOL = 8;
+export const MAX_PROTOCOL = 9;
 
 /** A profile, member record or hello. */
 type Announcer = Pick<Profile, "protocols" | "persists">;
