@@ -28,6 +28,8 @@ export interface SalvageReport {
   readonly incomplete: readonly number[];
   /** Unused replicas from before their partitions started empty. */
   readonly earlier: readonly FolderPartitions[];
+  /** Whether the folders are tails, so that the backup has only the entries that their writes set. */
+  readonly tailsOnly: boolean;
   /** Other data in the members' directories. */
   readonly notRead: readonly string[];
 }
@@ -58,6 +60,7 @@ export function reportOf(
     damaged: damages.map(({ path, how }) => ({ file: path, problem: how })),
     incomplete: replicas.filter(({ isFragment }) => isFragment).map(({ partition }) => partition),
     earlier: byFolder(earlier),
+    tailsOnly: replicas[0]!.isTail,
     notRead,
   };
 }
@@ -66,7 +69,11 @@ export function linesOf(report: SalvageReport): readonly string[] {
   const { state, used, damaged, incomplete, earlier, notRead } = report;
   return [
     ...used.map(({ folder, partitions }) => `From ${folder}: ${named(partitions)}.`),
-    ...coverageOf(report),
+    ...report.tailsOnly
+      ? [
+        "The backup has only the entries that these uncommitted writes set, and none of their deletions.",
+      ]
+      : coverageOf(report),
     state === null
       ? "The backup has no settings and no policies: found no readable state.json or member.json with this cluster's state."
       : `Settings and policies are from ${state}.`,

@@ -12,13 +12,15 @@ export type Proof =
   | { readonly reason: "empty"; readonly entries: number }
   /** These other members have confirmed its contents or their successors. */
   | { readonly reason: "replicated"; readonly holders: readonly string[] }
+  /** A leader's history has each of its writes that may have been acknowledged. */
+  | { readonly reason: "compared" }
   /** The controller of that cluster, which shares this member's history, has a majority without it. */
   | { readonly reason: "committed"; readonly cluster: string }
   /** The database has confirmed each of its commits since that version. */
   | { readonly reason: "persisted"; readonly sinceVersion: number }
   /** An operator has given it up. */
   | { readonly reason: "operator"; readonly command: "remove" | "recover" }
-  /** A whole copy of it is on the disk before the deletion is. */
+  /** A copy of it, or of all that the leader's history lacks, is on the disk before the deletion is. */
   | { readonly reason: "setAside" };
 
 /** Data without a proof, with the cause for the operator. */
@@ -47,6 +49,7 @@ function holds(proof: Proof): boolean {
       return proof.cluster !== "";
     case "persisted":
       return proof.sinceVersion > 0;
+    case "compared":
     case "operator":
     case "setAside":
       return true;

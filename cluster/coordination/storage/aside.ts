@@ -2,6 +2,7 @@
  * The folder `aside` of a member's directory, which keeps files that the member no longer uses.
  *
  * - `data-N` and `raft-N` have no proof, so only an operator deletes them.
+ * - `tail-N` has writes that may never have been committed. It stays too, but health ignores it.
  * - `damaged-data` and `damaged-raft` have one, and the next damage replaces them.
  *
  * Each folder's `why.txt` is written last. A folder without it is unfinished, and is continued.
@@ -19,6 +20,7 @@ type Fill = (folder: string) => Promise<void>;
 
 const WHY_FILE = "why.txt";
 const KEPT = /^(?:data|raft)-\d+$/;
+const TAIL = /^tail-\d+$/;
 
 /** The files that one member has set aside. */
 export class Aside {
@@ -31,8 +33,12 @@ export class Aside {
   }
 
   /** The folders that wait for an operator. */
-  async kept(): Promise<readonly string[]> {
-    const names = (await namesIn(this.#files, this.#path)).filter((name) => KEPT.test(name));
+  kept(): Promise<readonly string[]> {
+    return this.#finished(KEPT);
+  }
+
+  async #finished(pattern: RegExp): Promise<readonly string[]> {
+    const names = (await namesIn(this.#files, this.#path)).filter((name) => pattern.test(name));
     const finished: string[] = [];
     for (const folder of names.sort().map((name) => `${this.#path}/${name}`)) {
       if ((await namesIn(this.#files, folder)).includes(WHY_FILE)) finished.push(folder);
@@ -41,8 +47,8 @@ export class Aside {
   }
 
   /** Keeps files for which there is no proof. @returns Their folder. */
-  async keep(kind: AsideKind, why: string, fill: Fill): Promise<string> {
-    const taken = await this.kept();
+  async keep(kind: AsideKind | "tail", why: string, fill: Fill): Promise<string> {
+    const taken = await this.#finished(kind === "tail" ? TAIL : KEPT);
     let number = 1;
     while (taken.includes(`${this.#path}/${kind}-${number}`)) number++;
     return await this.#fill(`${this.#path}/${kind}-${number}`, why, fill);

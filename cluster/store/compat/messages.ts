@@ -190,6 +190,8 @@ export function encodeResponse(response: ReplicaResponse, full: boolean): Respon
   if (response.type === "diverged" || response.type === "ahead") {
     return { type: "gone", number: Number.MAX_SAFE_INTEGER };
   }
+  // The leader has yet to learn of the level, and repeats its append.
+  if (response.type === "needsHistory") return { type: "gone", number: 0 };
   if (response.type === "fenced") return { type: "deposed", reign: response.epoch };
   const {
     matchIndex: match,

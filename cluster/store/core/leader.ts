@@ -16,6 +16,7 @@ import { done, REFUSED, type Result } from "./operation.ts";
 import { Queue } from "../../../kit/pure/queue.ts";
 import type { Replica } from "./replica.ts";
 import { Replicator, type ReplicatorEffect } from "./replicator.ts";
+import { encodeTimeline, type LeaderHistory } from "./timelines.ts";
 import { intervalOf } from "../../coordination/core/timing.ts";
 
 /** How often reservations are checked, and how long a commit waits for an append to announce it. */
@@ -123,7 +124,7 @@ export class Leader<Caller> {
     );
     const tail = this.tail = new LogTail(replica, assignment.epoch, nowMs);
     // Committing a change of this epoch commits all that earlier leaders left. The replicator adds it after a comparison.
-    if (!isUncompared) tail.append([], nowMs);
+    if (!isUncompared && !this.#beginTimeline(nowMs)) tail.append([], nowMs);
     this.executor = new Executor({ tail, limits, leaseMs, firstIndex, respond: this.#respond });
     this.#commit();
   }
@@ -131,6 +132,15 @@ export class Leader<Caller> {
   /** Whether the entries include everything that earlier leaders committed. */
   get isReady(): boolean {
     return !this.isClosed && this.executor.isReady;
+  }
+
+  /** What other replicas are compared with. There is none while the log may still yield to another. */
+  get history(): LeaderHistory | undefined {
+    const { epoch, timelines, loadedEnd } = this.#replica;
+    const isOwn = !this.isClosed && epoch === this.replicator.assignment.epoch;
+    return isOwn && loadedEnd === undefined && timelines.length > 0
+      ? { epoch, timelines }
+      : undefined;
   }
 
   get needsFlush(): boolean {
@@ -239,6 +249,16 @@ export class Leader<Caller> {
     }
   }
 
+  /** Begins a timeline if there is none, or the partition may have gone back in time since the last began. */
+  #beginTimeline(nowMs: number): boolean {
+    const { timelines, isInherited } = this.#replica;
+    const timeline = this.replicator.nextTimeline;
+    if (timeline === undefined) return false;
+    if (timelines.at(-1)?.version === timeline.version && !isInherited) return false;
+    this.tail.append([], nowMs, undefined, encodeTimeline(timeline));
+    return true;
+  }
+
   #flush(nowMs: number): void {
     const { log: { lastIndex, commitIndex }, persist } = this.#replica;
     this.replicator.send(Math.min(this.#announceIndex, commitIndex), nowMs);
@@ -290,6 +310,7 @@ export class Leader<Caller> {
     const { tail } = this;
     tail.compact(this.executor.hits);
     this.#replica.followers?.writeOrder.expire(now.monotonicMs);
+    if (this.#replica.timelines.length === 0 && !isUncompared) this.#beginTimeline(now.monotonicMs);
     // Deduplication records age with the log's time, which only changes advance.
     const dueMs = Math.max(deduplication.earliestExpiryMs, timeMs + IDLE_TIME_STEP_MS);
     const isIdle = log.commitIndex === log.lastIndex && !isUncompared;

@@ -4,6 +4,7 @@ import { isNamed } from "./deduplication.ts";
 import { CLAIMS } from "./keys.ts";
 import { ABSENT, type Value } from "./operation.ts";
 import type { Replica } from "./replica.ts";
+import { encodeTimeline, type Timeline } from "./timelines.ts";
 
 interface PendingKey {
   /** The last uncommitted change of the key. */
@@ -182,14 +183,18 @@ export class LogTail {
 }
 
 /** The change without writes that begins an epoch. Each lease of that epoch computes the same one from the same log. */
-export function firstChangeOf(replica: Replica, epoch: number): Change {
+export function firstChangeOf(
+  replica: Replica,
+  epoch: number,
+  timeline: Timeline | undefined,
+): Change {
   return new Change(
     replica.log.lastIndex + 1,
     epoch,
     lastTimeMsOf(replica),
     [],
     undefined,
-    undefined,
+    timeline && encodeTimeline(timeline),
   );
 }
 

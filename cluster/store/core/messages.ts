@@ -4,6 +4,7 @@
  * @module
  */
 import type { Change, Mark } from "./change.ts";
+import type { Timeline, TimelineSource } from "./timelines.ts";
 
 /** `member#added`. A replica that is removed and assigned again has a new id, and starts empty. */
 export type ReplicaId = string;
@@ -24,6 +25,10 @@ export interface Assignment {
   readonly isRevoking?: boolean;
   /** Whether followers understand {@link Append.loadedEnd}, as they do from protocol level 3. */
   readonly comparesLogs?: boolean;
+  /** Whether followers are sent the leader's timelines, as they are from protocol level 9 if a member has a disk. */
+  readonly comparesHistories?: boolean;
+  /** Without it, the leader begins no timeline. */
+  readonly timelineSource?: TimelineSource | undefined;
 }
 
 /** Carries changes. Without any, it is a heartbeat that announces the commit index. */
@@ -38,6 +43,8 @@ export class Append {
   readonly commitIndex: number;
   /** To in-sync followers: where the log on the leader's disk ended, while no peer has confirmed it. */
   declare readonly loadedEnd?: Mark;
+  /** Until the follower has acknowledged an append of this epoch: the leader's history. */
+  declare readonly timelines?: readonly Timeline[];
 
   constructor(
     to: ReplicaId,
@@ -76,6 +83,10 @@ export interface SnapshotStart {
   readonly bytes: number;
   /** With a database: the last change up to `from` that it must have. */
   readonly persistedIndex?: number;
+  /** From protocol level 9: the leader's history, with which the receiver compares the replica that it empties. */
+  readonly timelines?: readonly Timeline[];
+  /** With `timelines`: the last change up to `from` that has writes. */
+  readonly lastWrite?: Mark;
 }
 
 /** An entry in a snapshot. */
@@ -130,5 +141,7 @@ export type ReplicaResponse =
   | { readonly type: "diverged"; readonly committed: Mark }
   /** The follower keeps writes that the leader's disk may have acknowledged and then lost. */
   | { readonly type: "ahead" }
+  /** The follower has a disk, and accepts no append of this epoch before it has the leader's timelines. */
+  | { readonly type: "needsHistory" }
   /** The follower has seen a later epoch. */
   | { readonly type: "fenced"; readonly epoch: number };

@@ -29,6 +29,7 @@ import {
   type ReplicaId,
   type SnapshotId,
 } from "./messages.ts";
+import type { Timeline } from "./timelines.ts";
 import { WriteOrder } from "./write_order.ts";
 
 /** A follower's relation to the in-sync set. */
@@ -80,6 +81,8 @@ export class Progress {
   transfer: Transfer | undefined;
   /** Commits stop here until its next response, or it might never catch up with continuous writes. */
   commitLimit: number = Infinity;
+  /** Whether its process has compared its replica with the leader's timelines. */
+  hasHistory: boolean = false;
   #session: number | undefined;
 
   constructor(id: ReplicaId) {
@@ -157,6 +160,17 @@ export class Progress {
     if (session === undefined || session === this.#session) return;
     this.#session = session;
     this.requireAppend();
+    this.requireHistory();
+  }
+
+  /** Makes appends carry the leader's timelines until {@link acceptedHistory}. */
+  requireHistory(): void {
+    this.hasHistory = false;
+  }
+
+  /** Records the acknowledgement of an append with timelines. */
+  acceptedHistory(): void {
+    this.hasHistory = true;
   }
 
   /** Records an accepted append. It counts toward commits only once the replica is complete. */
@@ -228,6 +242,8 @@ export class Followers {
   all: readonly Progress[] = [];
   /** The epoch's first change. Once it is committed, the leader knows of every commit. */
   firstIndex: number | undefined;
+  /** The timeline that an uncompared leader offers with that change. */
+  offeredTimeline: Timeline | undefined;
   #version = 0;
   #snapshots = 0;
 

@@ -1,11 +1,12 @@
 /**
  * The records from which a replica is rebuilt after a restart. Their tags are part of the file
- * format. Format 2 adds trailing fields to format 1: expiry times and results.
+ * format. Format 2 adds trailing fields to format 1: expiry times, results and histories.
  *
  * @module
  */
-import type { Change, RequestId } from "./change.ts";
+import type { Change, Mark, RequestId } from "./change.ts";
 import type { ReplicaId, SnapshotChunk, SnapshotId } from "./messages.ts";
+import type { Timeline } from "./timelines.ts";
 
 /** A change without field names. */
 export type PackedChange = readonly [
@@ -17,6 +18,13 @@ export type PackedChange = readonly [
   result?: string | null,
 ];
 
+/** What a replica remembers of the changes before its log. */
+export interface StoredHistory {
+  readonly timelines: readonly Timeline[];
+  /** The last change with writes. */
+  readonly lastWrite: Mark;
+}
+
 /** One transition of a replica. `reign` is the stored name of the leader epoch. */
 export type ReplicaRecord =
   | readonly [
@@ -24,6 +32,7 @@ export type ReplicaRecord =
     from: { position: number; reign: number },
     timeMs: number,
     snapshot: SnapshotId,
+    history?: StoredHistory,
   ]
   | readonly [type: "entries", entries: SnapshotChunk["entries"], clients: SnapshotChunk["clients"]]
   | readonly [type: "change", change: PackedChange]
@@ -46,6 +55,17 @@ export type WalRecord =
   ]
   | readonly [type: "rename", partition: number, id: ReplicaId, recoveryVersion?: number]
   | readonly [type: "drop", partition: number];
+
+/** The record that empties a replica. Its log continues after `from`. */
+export function beginRecord(
+  from: Mark,
+  timeMs: number,
+  snapshot: SnapshotId,
+  history: StoredHistory | undefined,
+): ReplicaRecord {
+  const head = ["begin", { position: from.position, reign: from.epoch }, timeMs, snapshot] as const;
+  return history === undefined ? head : [...head, history];
+}
 
 export function packChange(
   { position, epoch, timeMs, writes, request, result }: Change,

@@ -15,7 +15,16 @@ import {
   type SnapshotStart,
 } from "./messages.ts";
 import type { Followers } from "./progress.ts";
-import { packChange, type ReplicaRecord, unpackChange } from "./records.ts";
+import { beginRecord, packChange, type ReplicaRecord, unpackChange } from "./records.ts";
+import {
+  findFork,
+  type Fork,
+  sharedIndexOf,
+  type Timeline,
+  timelineOf,
+  timelinesUpTo,
+  withTimeline,
+} from "./timelines.ts";
 import type { Usage } from "./usage.ts";
 
 /** A database for which a leader's commits wait. */
@@ -39,6 +48,12 @@ export class Replica {
   /** The end of the log while it was uncompared. A leader keeps it until its first commit, to compare with every follower. */
   loadedEnd: Mark | undefined;
   snapshot: SnapshotId = [0, 0];
+  /** Of the whole log, oldest first. */
+  timelines: readonly Timeline[] = [];
+  /** The epoch whose leader's history it was last compared with. It is not persisted, as a disk may go back in time. */
+  comparedEpoch: number = 0;
+  /** Whether it has passed to a new incarnation since its last timeline began, and so perhaps to a restored cluster state. */
+  isInherited: boolean = false;
   readonly log: ChangeLog;
   readonly entries: Entries;
   readonly deduplication: DeduplicationTable;
@@ -46,6 +61,10 @@ export class Replica {
   followers: Followers | undefined;
   /** Receives every transition, with persistence. */
   persist: ((record: ReplicaRecord) => void) | undefined;
+  /** With persistence: performs the truncation from a position on. `fork` is unknown below protocol level 9. */
+  guardTruncation:
+    | ((position: number, fork: Fork | undefined, truncate: () => void) => void)
+    | undefined;
   /** With a database: set for each epoch in which this replica leads. */
   database: CommitGate | undefined;
   /** With a database: no later committed change needs to be in it. */
@@ -58,6 +77,12 @@ export class Replica {
   #consistentIndex = 0;
   /** The epoch whose leader has found all its commits in this log. It is not persisted, as a disk may go back in time. */
   #checkedEpoch = 0;
+  /** Where the log parts from that of {@link epoch}'s leader, until a truncation has removed what is beyond. */
+  #fork: Fork | undefined;
+  /** From this position on, the log is on another timeline than that leader's. */
+  #foreignIndex = Infinity;
+  #lastWriteIndex = 0;
+  #lastWriteEpoch = 0;
   #dirtyKeys: DirtyKeys | undefined;
 
   /** @param isComplete True for a partition that has no data yet. */
@@ -73,6 +98,11 @@ export class Replica {
   /** The bytes that eviction cannot free. */
   get pinnedBytes(): number {
     return this.entries.pinnedBytes + this.deduplication.bytes;
+  }
+
+  /** The last committed change that has writes. Files of earlier releases tell only an upper bound. */
+  get lastWrite(): Mark {
+    return { position: this.#lastWriteIndex, epoch: this.#lastWriteEpoch };
   }
 
   /** Notes that the log is what a disk had, which may have lost its end or gone back in time. */
@@ -118,8 +148,16 @@ export class Replica {
 
   put(change: Change): void {
     this.#endQuiet();
-    if (change.position <= this.log.lastIndex) this.#dirtyKeys = undefined;
+    if (change.position <= this.log.lastIndex) {
+      this.#dirtyKeys = undefined;
+      this.#forgetHistoryFrom(change.position);
+    }
     this.log.put(change);
+    const timeline = change.writes.length === 0 ? timelineOf(change) : undefined;
+    if (timeline !== undefined) {
+      this.timelines = withTimeline(this.timelines, timeline);
+      this.isInherited = false;
+    }
     const { readers } = this.#usage;
     if (readers !== undefined) { for (const write of change.writes) readers.invalidate(write[0]); }
     this.persist?.(["change", packChange(change)]);
@@ -135,6 +173,7 @@ export class Replica {
       const change = log.commitNext();
       this.timeMs = change.timeMs;
       if (this.#usage.persistence?.covers(change)) this.persistedIndex = change.position;
+      if (change.writes.length > 0) this.#wrote(change);
       for (const write of change.writes) {
         entries.apply(write[0], write[1], change.position, expiresAtMsOf(write));
       }
@@ -149,6 +188,7 @@ export class Replica {
   /** Learns from a client that a change is committed, and returns whether it is applied here. Logs that share a change share all before it. */
   learnCommit({ position, epoch }: Mark): boolean {
     const { log } = this;
+    if (position >= this.#foreignIndex) return false;
     if (!this.isComplete || log.epochAt(Math.max(position, log.commitIndex)) !== epoch) {
       return false;
     }
@@ -165,10 +205,13 @@ export class Replica {
       case "done":
         return this.commit(record[1]);
       case "begin": {
-        const { 1: from, 2: timeMs, 3: snapshot } = record;
+        const { 1: from, 2: timeMs, 3: snapshot, 4: history } = record;
         this.clear({ position: from.position, epoch: from.reign });
         this.timeMs = timeMs;
         this.snapshot = snapshot;
+        if (history === undefined) break;
+        this.timelines = history.timelines;
+        this.#wrote(history.lastWrite);
         break;
       }
       case "entries": {
@@ -181,6 +224,7 @@ export class Replica {
       }
       case "reign":
         this.epoch = record[1];
+        this.#forgetFork();
         break;
       case "whole":
         this.isComplete = true;
@@ -191,9 +235,11 @@ export class Replica {
   /** Frees all data. The log continues after `from`. */
   clear(from: Mark = { position: 0, epoch: 0 }): void {
     this.#endQuiet();
-    this.isComplete = this.isUncompared = false;
+    this.isComplete = this.isUncompared = this.isInherited = false;
     this.loadedEnd = undefined;
-    this.#checkedEpoch = 0;
+    this.#checkedEpoch = this.comparedEpoch = 0;
+    this.#forgetHistoryFrom(0);
+    this.#wrote(from);
     this.#dirtyKeys = undefined;
     this.#usage.readers?.invalidateAll();
     this.log.reset(from);
@@ -203,6 +249,21 @@ export class Replica {
     this.#chunks.clear();
     this.#chunkCount = Infinity;
     this.#consistentIndex = from.position;
+  }
+
+  #wrote({ position, epoch }: Mark): void {
+    this.#lastWriteIndex = position;
+    this.#lastWriteEpoch = epoch;
+  }
+
+  #forgetHistoryFrom(position: number): void {
+    this.timelines = timelinesUpTo(this.timelines, position - 1);
+    this.#forgetFork();
+  }
+
+  #forgetFork(): void {
+    this.#fork = undefined;
+    this.#foreignIndex = Infinity;
   }
 
   #endQuiet(): void {
@@ -215,6 +276,9 @@ export class Replica {
     const { log } = this;
     this.fence(epoch);
     this.#checkedEpoch = 0;
+    if (epoch !== this.comparedEpoch && !this.#compareHistory(append)) {
+      return { type: "diverged", committed: log.markAt(log.commitIndex) };
+    }
     const committedCount = Math.min(changes.length, log.commitIndex - previous.position);
     if (this.#contradicts(committedCount > 0 ? changes[committedCount - 1]! : previous)) {
       return { type: "diverged", committed: log.markAt(log.commitIndex) };
@@ -222,10 +286,10 @@ export class Replica {
     if (this.#lacks(previous)) return this.#ack(undefined);
     if (this.#isAheadOf(append)) {
       // Commit indexes then never fall from one handoff to the next, so handoffs form no cycle.
-      this.commit(commitIndex);
+      this.commit(Math.min(commitIndex, this.#foreignIndex - 1));
       return { type: "ahead" };
     }
-    for (const change of changes) if (this.#lacks(change)) this.put(change);
+    for (const change of changes) if (this.#lacks(change)) this.#accept(change);
     // Changes beyond this request may be an earlier leader's.
     const matchIndex = Math.max(log.commitIndex, previous.position + changes.length);
     if (matchIndex >= commitIndex) this.#checkedEpoch = epoch;
@@ -233,6 +297,25 @@ export class Replica {
     this.#completeSnapshot();
     if (this.isComplete) this.commit(Math.min(commitIndex, matchIndex));
     return this.#ack(matchIndex);
+  }
+
+  /** Returns false if this log has commits that the leader's history lacks. */
+  #compareHistory({ epoch, timelines }: Append): boolean {
+    if (timelines === undefined) return true;
+    const fork = findFork(this.timelines, { epoch, timelines });
+    const sharedIndex = sharedIndexOf(fork);
+    this.#fork = fork;
+    this.#foreignIndex = sharedIndex < this.log.lastIndex ? sharedIndex + 1 : Infinity;
+    if (sharedIndex < this.log.commitIndex) return false;
+    this.comparedEpoch = epoch;
+    return true;
+  }
+
+  #accept(change: Change): void {
+    if (change.position > this.log.lastIndex || this.guardTruncation === undefined) {
+      return this.put(change);
+    }
+    this.guardTruncation(change.position, this.#fork, () => this.put(change));
   }
 
   /** A leader's commit index covers the writes of its own epoch, and its first change those of earlier ones. */
@@ -258,7 +341,8 @@ export class Replica {
   }
 
   #lacks({ position, epoch }: Mark): boolean {
-    return position > this.log.commitIndex && this.log.epochAt(position) !== epoch;
+    return position > this.log.commitIndex &&
+      (position >= this.#foreignIndex || this.log.epochAt(position) !== epoch);
   }
 
   /** Epochs never fall along a log, so that of the commit index bounds those that were trimmed. */
@@ -269,10 +353,14 @@ export class Replica {
     return own === undefined ? epoch > log.epochAt(log.commitIndex)! : epoch !== own;
   }
 
-  #startSnapshot({ epoch, snapshot, from, timeMs, persistedIndex }: SnapshotStart): Ack {
+  #startSnapshot(start: SnapshotStart): Ack {
+    const { epoch, snapshot, from, timeMs, persistedIndex, timelines, lastWrite = from } = start;
     if (compareSnapshots(snapshot, this.snapshot) > 0) {
       this.fence(epoch);
-      this.apply(["begin", { position: from.position, reign: from.epoch }, timeMs, snapshot]);
+      const history = timelines &&
+        { timelines: timelinesUpTo(timelines, from.position), lastWrite };
+      this.apply(beginRecord(from, timeMs, snapshot, history));
+      if (history !== undefined) this.comparedEpoch = epoch;
       this.persistedIndex = persistedIndex ?? from.position;
     }
     return this.#ack(undefined);

@@ -1,5 +1,5 @@
 import { assert } from "../../../kit/pure/assert.ts";
-import { compareMarks, type Mark } from "./change.ts";
+import { type Change, compareMarks, type Mark } from "./change.ts";
 import { firstChangeOf } from "./log_tail.ts";
 import {
   type Ack,
@@ -11,6 +11,7 @@ import {
 } from "./messages.ts";
 import { Followers, type Progress } from "./progress.ts";
 import type { Replica } from "./replica.ts";
+import { nextTimeline, type Timeline, withTimeline } from "./timelines.ts";
 
 const MAX_APPEND_BYTES = 1024 * 1024;
 /** A snapshot transfer without progress for this long starts again. */
@@ -54,16 +55,16 @@ export class Replicator {
     ackTimeoutMs: number,
     emit: (effect: ReplicatorEffect) => void,
   ) {
-    if (replica.followers?.epoch !== assignment.epoch) {
-      replica.followers = new Followers(assignment.epoch);
-    }
+    const isNewEpoch = replica.followers?.epoch !== assignment.epoch;
+    if (isNewEpoch) replica.followers = new Followers(assignment.epoch);
     this.assignment = assignment;
     this.syncedIndex = replica.persist === undefined ? Infinity : 0;
     this.#replica = replica;
-    this.#followers = replica.followers;
+    this.#followers = replica.followers!;
     this.#ackTimeoutMs = ackTimeoutMs;
     this.#initialCommitIndex = replica.log.commitIndex;
     this.#emit = emit;
+    if (isNewEpoch && replica.isUncompared) this.#followers.offeredTimeline = this.nextTimeline;
     this.update(assignment);
     for (const follower of this.#followers.all) follower.restart();
   }
@@ -78,6 +79,14 @@ export class Replicator {
       index = Math.min(index, committableIndex);
     }
     return index;
+  }
+
+  /** The timeline that would begin at the end of the log, if the assignment permits one. */
+  get nextTimeline(): Timeline | undefined {
+    const { epoch, timelineSource } = this.assignment;
+    const { log, timelines } = this.#replica;
+    return timelineSource &&
+      nextTimeline(timelines, log.markAt(log.lastIndex), epoch, timelineSource);
   }
 
   update(assignment: Assignment): void {
@@ -126,9 +135,12 @@ export class Replicator {
       : received;
     if (response?.type === "ack") this.#acknowledged(follower, append.inSync, response, nowMs);
     else this.#refused(follower, response, nowMs);
+    if (response?.type === "ack" && append.timelines !== undefined) follower.acceptedHistory();
     const madeProgress = response?.type === "ack" &&
       (append.changes.length === 0 || follower.sentIndex !== sentIndex);
-    follower.settle(madeProgress);
+    const canSendHistory = response?.type === "needsHistory" && append.timelines === undefined &&
+      this.assignment.comparesHistories === true;
+    follower.settle(madeProgress || canSendHistory);
     if (madeProgress) this.#pace(follower, append, response, nowMs);
   }
 
@@ -181,12 +193,24 @@ export class Replicator {
       this.assignment.epoch,
       log.markAt(from),
       isUncompared && from === log.lastIndex
-        ? [firstChangeOf(this.#replica, this.assignment.epoch)]
+        ? [this.#firstChange()]
         : log.after(from, MAX_APPEND_BYTES),
       log.commitIndex,
     );
     const isCompared = loadedEnd !== undefined && inSync && this.assignment.comparesLogs;
-    this.#emit(isCompared ? { ...append, loadedEnd } : append);
+    const request = isCompared ? { ...append, loadedEnd } : append;
+    const sendsHistory = !follower.hasHistory && this.assignment.comparesHistories;
+    this.#emit(sendsHistory ? { ...request, timelines: this.#offeredTimelines() } : request);
+  }
+
+  #firstChange(): Change {
+    return firstChangeOf(this.#replica, this.assignment.epoch, this.#followers.offeredTimeline);
+  }
+
+  #offeredTimelines(): readonly Timeline[] {
+    const { timelines, isUncompared } = this.#replica;
+    const { offeredTimeline } = this.#followers;
+    return isUncompared && offeredTimeline ? withTimeline(timelines, offeredTimeline) : timelines;
   }
 
   /**
@@ -205,7 +229,7 @@ export class Replicator {
     const replica = this.#replica;
     assert(replica.isUncompared, "an epoch has one first change");
     replica.isUncompared = false;
-    replica.put(firstChangeOf(replica, this.assignment.epoch));
+    replica.put(this.#firstChange());
     for (const follower of this.#followers.all) follower.resume();
   }
 
@@ -218,6 +242,8 @@ export class Replicator {
         if (!isInSync) this.#startSnapshot(follower, nowMs);
         else if (response.version >= this.assignment.version) this.#propose("lost", follower);
         return;
+      case "needsHistory":
+        return follower.requireHistory();
       case "diverged":
         return this.#diverged(follower, response.committed, nowMs);
       case "ahead":
@@ -306,7 +332,7 @@ export class Replicator {
   #startSnapshot(follower: Progress, nowMs: number): void {
     if (follower.state !== "lagging" || follower.isTransferring(nowMs)) return;
     if (this.#replica.isUncompared) return;
-    const { log, timeMs, pinnedBytes: bytes } = this.#replica;
+    const { log, timeMs, pinnedBytes: bytes, timelines, lastWrite } = this.#replica;
     const snapshot = this.#followers.nextSnapshotId();
     follower.startTransfer({ snapshot, untilMs: nowMs + SNAPSHOT_TIMEOUT_MS }, log.commitIndex);
     const from = log.markAt(log.commitIndex);
@@ -319,6 +345,7 @@ export class Replicator {
       timeMs,
       bytes,
       ...(this.#replica.database && { persistedIndex: this.#replica.persistedIndex }),
+      ...(this.assignment.comparesHistories && { timelines, lastWrite }),
     });
   }
 

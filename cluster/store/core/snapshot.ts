@@ -6,8 +6,9 @@
  */
 import { END_CURSOR, type Table } from "../table/table.ts";
 import type { ClientRecord, SnapshotChunk, SnapshotEntry } from "./messages.ts";
-import { packChange, type ReplicaRecord } from "./records.ts";
+import { beginRecord, packChange, type ReplicaRecord } from "./records.ts";
 import type { Replica } from "./replica.ts";
+import { timelinesUpTo } from "./timelines.ts";
 
 /** A larger entry starts a chunk. A page ends only with a bucket, whose entries together could exceed a message. */
 const LARGE_ENTRY_BYTES = 2 * 1024 * 1024;
@@ -61,10 +62,13 @@ export function* chunksOf(
 
 /** The records that rebuild a replica. Its log is captured now; its entries are read lazily. */
 export function recordsOf(replica: Replica, chunkBytes: number): Iterable<ReplicaRecord> {
-  const { log } = replica;
-  const { position, epoch } = log.markAt(log.commitIndex);
+  const { log, lastWrite } = replica;
+  const position = log.commitIndex;
+  const history = replica.timelines.length === 0
+    ? undefined
+    : { timelines: timelinesUpTo(replica.timelines, position), lastWrite };
   const head: ReplicaRecord[] = [
-    ["begin", { position, reign: epoch }, replica.timeMs, replica.snapshot],
+    beginRecord(log.markAt(position), replica.timeMs, replica.snapshot, history),
     ["reign", replica.epoch],
     ...log.after(position, Infinity).map((change) => ["change", packChange(change)] as const),
     ...replica.isComplete ? [["whole"] as const] : [],

@@ -15,6 +15,7 @@ import {
 } from "../../coordination/core/state.ts";
 import type { Clock } from "../../../kit/clock.ts";
 import type { Assignment, ReplicaId } from "../core/messages.ts";
+import type { Timeline } from "../core/timelines.ts";
 
 export function replicaId({ member, addedVersion }: ReplicaRecord): ReplicaId {
   return `${member}#${addedVersion}`;
@@ -33,6 +34,7 @@ export class Assignments {
   readonly #clock: Clock;
   readonly #timeoutMs: number;
   #members: ReadonlyMap<MemberId, MemberRecord> = new Map();
+  #hasDisks = false;
   #waiting: { partition: number; version: number; proceed: () => void }[] = [];
   #cancelTimeout: (() => void) | undefined;
 
@@ -45,6 +47,7 @@ export class Assignments {
   update(state: State): void {
     if (state.members !== this.state.members) {
       this.#members = new Map(state.members.map((member) => [member.id, member]));
+      this.#hasDisks = state.members.some(({ disk }) => disk !== undefined);
     }
     if (state.cluster !== this.state.cluster) this.generation = generationTag(state.cluster);
     this.state = state;
@@ -79,6 +82,24 @@ export class Assignments {
       down: [...inSync, ...lagging].filter(isDown).map(replicaId),
       minInSync,
     };
+  }
+
+  /**
+   * What the leader of a partition does about its history. Only a disk can go back in time, so a
+   * cluster that has never had one records none.
+   */
+  historyOf(
+    partition: number,
+    timelines: readonly Timeline[],
+  ): Pick<Assignment, "comparesHistories" | "timelineSource"> {
+    const { state } = this;
+    const isEnabled = hasFeature(state, "timelines");
+    if (timelines.length === 0 && !(isEnabled && this.#hasDisks)) return {};
+    const { recoveryVersion = 0, lossVersion = 0 } = state.partitions[partition]!;
+    // A Raft group that restarts skips versions, and may have started from restored logs.
+    const forkVersion = Math.max(recoveryVersion, lossVersion, state.gaps?.at(-1)?.[1] ?? 0);
+    const { processId } = this.leaderOf(partition)!.session!;
+    return { comparesHistories: isEnabled, timelineSource: { processId, forkVersion } };
   }
 
   has(partition: number, version: number): boolean {

@@ -30,6 +30,7 @@ import { Assignments, parseReplicaId } from "./assignments.ts";
 import { Comparisons } from "./comparisons.ts";
 import { ExpiryClock } from "./expiry_clock.ts";
 import { Follower, type FollowerOptions } from "./follower.ts";
+import { Histories } from "./histories.ts";
 import { InheritedEpochs } from "./inherited_epochs.ts";
 import { Leaders, type LeadersHost } from "./leaders.ts";
 import { LocalReads } from "./local_reads.ts";
@@ -67,6 +68,7 @@ export class DataPlane implements LeadersHost, RouterHost {
   readonly policies: PolicyGate;
   readonly evictor: Evictor;
   readonly expiryClock: ExpiryClock;
+  readonly histories: Histories;
   readonly localReads: LocalReads;
   readonly revocations: Revocations;
   readonly batches: WriteBatches;
@@ -135,6 +137,17 @@ export class DataPlane implements LeadersHost, RouterHost {
       member: () => local.member,
       firstSession: () => this.#firstSession,
       abandonLeadership: (partition) => context.leaderships.abandon(partition),
+      requestHistory: (partition) => this.histories.request(partition),
+    });
+    this.histories = new Histories({
+      context,
+      assignments,
+      leaders,
+      isWanted: (partition) => this.#follower.isUnassigned(partition),
+      onHistory: (partition, history) => {
+        this.#follower.dropUnassigned(partition, history);
+        this.dataChanged();
+      },
     });
     const { handlers } = this.#router = new Router(this, leaders, this.#follower);
     rpc.serve(REPORT_PRESSURE, (pressure) => {
@@ -251,7 +264,7 @@ export class DataPlane implements LeadersHost, RouterHost {
     for (let partition = 0; partition < state.partitions.length; partition++) {
       const record = state.partitions[partition]!;
       const hasChanged = record !== previous.partitions[partition] ||
-        state.members !== previous.members;
+        state.members !== previous.members || state.level !== previous.level;
       if (!hasChanged && state !== previous) continue;
       if (
         record.storeGeneration === undefined && !this.replicas.get(partition) &&
@@ -315,6 +328,7 @@ export class DataPlane implements LeadersHost, RouterHost {
     this.batches.flush();
     this.rounds.release();
     this.revocations.close();
+    this.histories.close();
     this.#leaders.close();
     this.#cancelHeartbeat?.();
     this.assignments.resume(true);

@@ -3,6 +3,7 @@ import {
   type ReplicaQuery,
   type ReplicaReport,
 } from "../../coordination/controller/replica_query.ts";
+import { hasFeature } from "../../coordination/core/features.ts";
 import {
   type MemberId,
   nameOf,
@@ -15,11 +16,12 @@ import {
   type ReplicaResponse,
   type SnapshotStart,
 } from "../core/messages.ts";
+import type { LeaderHistory } from "../core/timelines.ts";
 import type { MemoryBudget } from "../memory/budget.ts";
 import { type Assignments, parseReplicaId, replicaId } from "./assignments.ts";
 import type { Proposals } from "./proposals.ts";
-import { judgeReplica } from "./replica_proofs.ts";
-import type { Replicas } from "./replicas.ts";
+import { judgeByState, judgeReplica } from "./replica_proofs.ts";
+import type { Judge, Replicas } from "./replicas.ts";
 
 /** Options of {@link Follower}. */
 export interface FollowerOptions {
@@ -31,6 +33,8 @@ export interface FollowerOptions {
   /** The number of this process's first session. */
   readonly firstSession: () => number;
   readonly abandonLeadership: (partition: number) => void;
+  /** Has a partition's history passed to {@link Follower.dropUnassigned}, while {@link Follower.isUnassigned} holds. */
+  readonly requestHistory: (partition: number) => void;
   /** Whether hooks or the provider have fetched the application's own data of a replica. */
   readonly isHandedOff: (partition: number, added: number) => boolean;
 }
@@ -47,13 +51,15 @@ export class Follower {
   reconcile(partition: number): void {
     const { replicas } = this.#options;
     const record = this.#record(partition);
-    const { storeGeneration, inSync, lagging, recovering, leader } = record;
+    const { storeGeneration, inSync, lagging, recovering } = record;
     if (replicas.get(partition)?.storedSince !== storeGeneration) this.#drop(partition);
     const own = this.#own(inSync);
     if (storeGeneration !== undefined && recovering === undefined) {
       if (own !== undefined) this.#ensure(partition, own, record);
-      // While the partition has no leader, an old replica may be the best that is left.
-      else if (leader !== undefined && !this.#own(lagging)) this.#drop(partition);
+      else if (this.isUnassigned(partition)) {
+        if (this.#needsHistory(partition)) this.#options.requestHistory(partition);
+        else this.#drop(partition);
+      }
     }
     const local = replicas.get(partition);
     if (local === undefined) return;
@@ -61,7 +67,19 @@ export class Follower {
     local.hasLaggingPeer = lagging.length > 0;
   }
 
-  /** Handles a leader's request. `undefined`: the snapshot does not fit into the memory budget. */
+  /** Whether this member has a replica that the partition does not need. While it has no leader, an old replica may be the best that is left. */
+  isUnassigned(partition: number): boolean {
+    const { inSync, lagging, recovering, leader } = this.#record(partition);
+    return this.#options.replicas.all.has(partition) && leader !== undefined &&
+      recovering === undefined && !this.#own(inSync) && !this.#own(lagging);
+  }
+
+  /** Drops a replica for which {@link isUnassigned} holds, after a comparison with its leader's history. */
+  dropUnassigned(partition: number, history: LeaderHistory): void {
+    this.#options.replicas.drop(partition, this.#judge(partition, undefined, history));
+  }
+
+  /** Handles a leader's request. `undefined`: the snapshot does not fit into the memory budget, or lacks a history. */
   handle(partition: number, request: ReplicaRequest): ReplicaResponse | undefined {
     const { replicas } = this.#options;
     if (request.type === "snapshot") return this.#startSnapshot(partition, request);
@@ -70,6 +88,10 @@ export class Follower {
     const { replica } = local;
     if (request.type === "chunk") return replica.step(request);
     if (request.inSync && !replica.isComplete) return this.#missing(partition);
+    const lacksHistory = request.epoch !== replica.comparedEpoch &&
+      request.epoch >= replica.epoch &&
+      request.timelines === undefined;
+    if (lacksHistory && this.#comparesHistories) return { type: "needsHistory" };
     const response = replica.step(request);
     if (response.type === "diverged") local.hasDiverged = true;
     replicas.trimLog(local);
@@ -138,6 +160,8 @@ export class Follower {
       return local.replica.step(start);
     }
     if (local?.id !== start.to && !isAssigned) return this.#missing(partition);
+    // The leader has yet to apply the state in which the level rose, or this member got its disk.
+    if (start.timelines === undefined && this.#needsHistory(partition)) return undefined;
     if (!budget.admitSnapshot(partition, start.bytes, this.#isRepair(partition))) return undefined;
     if (local?.id !== start.to) {
       this.#drop(partition, start);
@@ -181,8 +205,26 @@ export class Follower {
     this.#options.replicas.drop(partition, this.#judge(partition, start));
   }
 
-  #judge(partition: number, start: SnapshotStart | undefined): Parameters<Replicas["drop"]>[1] {
-    return (local) => judgeReplica(this.#options.assignments.state, partition, local, start);
+  #judge(
+    partition: number,
+    start: SnapshotStart | undefined,
+    history: LeaderHistory | undefined = start?.timelines &&
+      { epoch: start.epoch, timelines: start.timelines },
+  ): Judge {
+    const { state } = this.#options.assignments;
+    return (local) => judgeReplica(state, partition, local, start, history);
+  }
+
+  get #comparesHistories(): boolean {
+    const { replicas, assignments } = this.#options;
+    return replicas.journal !== undefined && hasFeature(assignments.state, "timelines");
+  }
+
+  /** Whether only its leader's history can prove that a partition's replica may be deleted. */
+  #needsHistory(partition: number): boolean {
+    const { replicas, assignments: { state } } = this.#options;
+    return this.#comparesHistories && replicas.needsProof(partition) &&
+      judgeByState(state, partition, replicas.get(partition)!) === undefined;
   }
 
   #missing(partition: number): ReplicaResponse {

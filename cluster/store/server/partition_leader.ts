@@ -366,12 +366,16 @@ export class PartitionLeader implements PartitionData {
   }
 }
 
-function assignmentOf({ assignments, revocations }: LeaderHost, partition: number): Assignment {
+function assignmentOf(
+  { assignments, revocations, replicas }: LeaderHost,
+  partition: number,
+): Assignment {
   const isRevoking = revocations.isPending(assignments.state, partition);
   return {
     ...assignments.of(partition),
     isRevoking,
     comparesLogs: hasFeature(assignments.state, "logComparison"),
+    ...assignments.historyOf(partition, replicas.get(partition)?.replica.timelines ?? []),
   };
 }
 

@@ -14,6 +14,7 @@ import { moveJournal } from "../wal/journal_copy.ts";
 import { AsideReports } from "./aside_reports.ts";
 import { Journal, type JournalOptions } from "../wal/journal.ts";
 import { Replicas } from "./replicas.ts";
+import { SavedTails } from "./saved_tails.ts";
 import { loadModule } from "../../../kit/load_module.ts";
 
 /** Opens a simulated disk. */
@@ -169,12 +170,14 @@ export class Persistence {
       changed,
     });
     this.#namesCluster = this.replicas.lineage !== "";
-    this.replicas.attach(journal, (why) =>
+    const tails = new SavedTails({ ...this.#options, journal, aside, files: folder.files });
+    const copyJournal = (why: string) =>
       journal.setAside(aside, why, (path) => {
         this.#options.logger.error(
           `a copy of this member's data is set aside in ${path}, as ${why}`,
         );
         this.#asideReports!.check();
-      }));
+      });
+    this.replicas.attach(journal, copyJournal, (tail) => tails.save(this.replicas.lineage, tail));
   }
 }

@@ -3,40 +3,88 @@
  *
  * @module
  */
-import type { Doubt, Proof } from "../../coordination/core/deletion.ts";
-import { departureOf, incarnationOf, nameOf, type State } from "../../coordination/core/state.ts";
+import { type Doubt, isProof, type Proof } from "../../coordination/core/deletion.ts";
+import {
+  type Departed,
+  departureOf,
+  incarnationOf,
+  nameOf,
+  type State,
+} from "../../coordination/core/state.ts";
 import type { SnapshotStart } from "../core/messages.ts";
+import { findFork, hasCommit, type LeaderHistory } from "../core/timelines.ts";
 import { parseReplicaId, replicaId } from "./assignments.ts";
-import type { LocalReplica } from "./replicas.ts";
+import type { LocalReplica, Placed } from "./replicas.ts";
 
 /**
  * Judges a complete replica that is no longer assigned, or that a snapshot is about to replace.
  *
  * @param start The request that starts the snapshot transfer, if there is one.
+ * @param history That of the partition's leader. There is none below protocol level 9.
  */
 export function judgeReplica(
   state: State,
   partition: number,
   local: LocalReplica,
   start: SnapshotStart | undefined,
-): Proof | Doubt {
-  const { storeGeneration = 0, persistedGeneration = Infinity, inSync, lossVersion = 0 } = state
-    .partitions[partition]!;
-  const { storedSince, replica: { log } } = local;
-  const { member, addedVersion } = parseReplicaId(local.id);
-  const last = departureOf(state, nameOf(member));
-  const departure = last?.incarnation === incarnationOf(member) ? last : undefined;
-  const doubt = (cause: string): Doubt => ({ doubt: `partition ${partition} ${cause}` });
+  history?: LeaderHistory,
+): Proof | Doubt | Placed {
+  const verdict = judgeByState(state, partition, local);
+  if (verdict !== undefined) return verdict;
+  const { timelines, lastWrite } = local.replica;
+  // Earlier releases have recorded no forks, so their evidence counts for what they wrote.
+  if (timelines.length === 0) {
+    const verdict = judgeWithoutTimelines(state, partition, local, start);
+    if (history === undefined || !isProof(verdict)) return verdict;
+  }
+  if (history === undefined) {
+    return doubtOf(partition, "has continued from a disk of an earlier release");
+  }
+  const fork = findFork(timelines, history);
+  return hasCommit(fork, lastWrite)
+    ? { fork }
+    : doubtOf(partition, "has continued from a history that lacks commits of this replica");
+}
 
-  if (departure?.reason === "removed") {
+/** The verdict on a replica that no leader's history can change, if there is one. */
+export function judgeByState(
+  state: State,
+  partition: number,
+  local: LocalReplica,
+): Proof | Doubt | undefined {
+  const { storeGeneration = 0, persistedGeneration = Infinity } = state.partitions[partition]!;
+  const { storedSince } = local;
+  if (ownDeparture(state, local)?.reason === "removed") {
     return { reason: "operator", command: "remove" };
   }
-  if (storedSince !== storeGeneration) {
-    return persistedGeneration <= storedSince && storedSince < storeGeneration
-      ? { reason: "persisted", sinceVersion: persistedGeneration }
-      : doubt("has started again without this replica");
-  }
-  if (departure?.uncompared) {
+  if (storedSince === storeGeneration) return undefined;
+  return persistedGeneration <= storedSince && storedSince < storeGeneration
+    ? { reason: "persisted", sinceVersion: persistedGeneration }
+    : doubtOf(partition, "has started again without this replica");
+}
+
+function ownDeparture(state: State, { id }: LocalReplica): Departed | undefined {
+  const { member } = parseReplicaId(id);
+  const last = departureOf(state, nameOf(member));
+  return last?.incarnation === incarnationOf(member) ? last : undefined;
+}
+
+function doubtOf(partition: number, cause: string): Doubt {
+  return { doubt: `partition ${partition} ${cause}` };
+}
+
+/** The rules of protocol level 8, which infer from the cluster state what the in-sync set descends from. */
+function judgeWithoutTimelines(
+  state: State,
+  partition: number,
+  local: LocalReplica,
+  start: SnapshotStart | undefined,
+): Proof | Doubt {
+  const { inSync, lossVersion = 0 } = state.partitions[partition]!;
+  const { log } = local.replica;
+  const { addedVersion } = parseReplicaId(local.id);
+  const doubt = (cause: string) => doubtOf(partition, cause);
+  if (ownDeparture(state, local)?.uncompared) {
     return doubt("has continued from a disk that was not compared with this one");
   }
   const isBeforeLoss = Math.max(addedVersion, log.markAt(log.lastIndex).epoch) < lossVersion;

@@ -10,14 +10,17 @@ import {
   type Proof,
 } from "../../coordination/core/deletion.ts";
 import { assert } from "../../../kit/pure/assert.ts";
+import type { Change } from "../core/change.ts";
 import type { ReplicaId } from "../core/messages.ts";
 import type { WalRecord } from "../core/records.ts";
 import { Replica } from "../core/replica.ts";
 import { recordsOf } from "../core/snapshot.ts";
+import { type Fork, settlesChange } from "../core/timelines.ts";
 import { Usage } from "../core/usage.ts";
 import { keyHash } from "../table/hash.ts";
 import { ENTRY_OVERHEAD_BYTES } from "../table/table.ts";
 import type { Journal, JournalContent } from "../wal/journal.ts";
+import type { Tail } from "../wal/tails.ts";
 
 /** A replica and its place in the assignment. */
 export interface LocalReplica {
@@ -35,7 +38,7 @@ export interface LocalReplica {
   /** Where its log ended when a recovery last compared it with the others. */
   reportedIndex?: number;
   /** Where its log ended when it was last set aside. */
-  asideIndex?: number;
+  asideIndex?: number | undefined;
 }
 
 /** Committed changes that are retained for lagging replicas, over all partitions. */
@@ -45,6 +48,14 @@ const RETAINED_BYTES_WITH_DISK = 512 * 1024 * 1024;
 /** While no replica lags, only those that a replica may not know to be committed when it restarts from its disk, or that a database may lose in a failover. */
 const RETAINED_CHANGES = 2_048;
 const CHUNK_BYTES = 64 * 1024;
+
+/** A leader's history has all commits of a replica. Its uncommitted changes are judged by the fork. */
+export interface Placed {
+  readonly fork: Fork;
+}
+
+/** Tells why a replica may be deleted, or what speaks against it. */
+export type Judge = (local: LocalReplica) => Proof | Doubt | Placed;
 
 /** The judge of a replica that is known to be an unfinished copy, and so needs no proof. */
 export const UNFINISHED = (): Doubt => ({
@@ -62,6 +73,7 @@ export class Replicas implements JournalContent {
   maxBytes: number = Infinity;
   #hash = keyHash("");
   #copyJournal: (why: string) => void = () => {};
+  #saveTail: (tail: Tail) => void = () => {};
   #isErasing = false;
 
   get hasDiskFailed(): boolean {
@@ -85,8 +97,14 @@ export class Replicas implements JournalContent {
    * Writes to a journal, whose records were replayed, from now on.
    *
    * @param copyJournal Sets its files aside, before it writes any later record.
+   * @param saveTail Sets the end of one log aside in the same way.
    */
-  attach(journal: Journal, copyJournal: (why: string) => void): void {
+  attach(
+    journal: Journal,
+    copyJournal: (why: string) => void,
+    saveTail: (tail: Tail) => void,
+  ): void {
+    this.#saveTail = saveTail;
     this.journal = journal;
     this.#copyJournal = copyJournal;
     for (const [partition, { replica }] of this.all) {
@@ -94,6 +112,12 @@ export class Replicas implements JournalContent {
       if (replica.isComplete) this.#persist(partition, replica);
       else this.drop(partition, UNFINISHED);
     }
+  }
+
+  /** Whether a partition's replica is on the disk, and has data that is not set aside. */
+  needsProof(partition: number): boolean {
+    const local = this.all.get(partition);
+    return this.journal !== undefined && local !== undefined && needsProof(local);
   }
 
   /** Sets a copy of all replicas aside, unless none has data that is not there yet. */
@@ -107,11 +131,13 @@ export class Replicas implements JournalContent {
    * Runs `act`, which drops or empties a partition's replica. One that is on the disk, and for which
    * `judge` has no proof, is set aside first.
    */
-  erase<T>(partition: number, judge: (local: LocalReplica) => Proof | Doubt, act: () => T): T {
+  erase<T>(partition: number, judge: Judge, act: () => T): T {
     const local = this.all.get(partition);
     if (this.journal === undefined || local === undefined) return act();
     let verdict = needsProof(local) ? judge(local) : trivialProof(local);
-    if (!isProof(verdict)) {
+    if ("fork" in verdict) {
+      verdict = this.#proveTail(partition, local.replica.log.commitIndex, verdict.fork);
+    } else if (!isProof(verdict)) {
       this.setAside(verdict.doubt);
       verdict = trivialProof(local);
     }
@@ -124,7 +150,7 @@ export class Replicas implements JournalContent {
   }
 
   /** Drops a partition's replica, if there is one, by {@link erase}. */
-  drop(partition: number, judge: (local: LocalReplica) => Proof | Doubt): void {
+  drop(partition: number, judge: Judge): void {
     this.erase(partition, judge, () => this.apply(["drop", partition]));
   }
 
@@ -158,7 +184,9 @@ export class Replicas implements JournalContent {
       }
       case "rename": {
         const [, partition, id, recoveryVersion] = record;
-        this.all.set(partition, { ...this.all.get(partition)!, id, recoveryVersion });
+        const local = this.all.get(partition)!;
+        this.all.set(partition, { ...local, id, recoveryVersion });
+        Object.assign(local.replica, { isInherited: true, comparedEpoch: 0 });
         break;
       }
       case "drop":
@@ -216,9 +244,22 @@ export class Replicas implements JournalContent {
 
   #persist(partition: number, replica: Replica): void {
     const { journal } = this;
-    if (journal !== undefined) {
-      replica.persist = (record) => journal.add([partition, record], record[0] !== "done");
-    }
+    if (journal === undefined) return;
+    replica.persist = (record) => journal.add([partition, record], record[0] !== "done");
+    replica.guardTruncation = (position, fork, truncate) => {
+      if (fork === undefined) truncate();
+      else deleteDurable(this.#proveTail(partition, position - 1, fork), truncate);
+      this.all.get(partition)!.asideIndex = undefined;
+    };
+  }
+
+  /** Saves those uncommitted changes after a position that the leader's history does not settle. */
+  #proveTail(partition: number, afterIndex: number, fork: Fork): Proof {
+    const { replica: { log }, storedSince, asideIndex } = this.all.get(partition)!;
+    const changes = log.after(afterIndex, Infinity).filter((one) => !settlesChange(fork, one));
+    if (!changes.some(hasWrites)) return { reason: "compared" };
+    if (asideIndex !== log.lastIndex) this.#saveTail({ partition, storedSince, changes });
+    return { reason: "setAside" };
   }
 }
 
@@ -226,7 +267,11 @@ export class Replicas implements JournalContent {
 function entryCount({ isComplete, entries, log }: Replica): number {
   if (!isComplete) return 0;
   return entries.size +
-    log.after(log.commitIndex, Infinity).filter(({ writes }) => writes.length > 0).length;
+    log.after(log.commitIndex, Infinity).filter(hasWrites).length;
+}
+
+function hasWrites({ writes }: Change): boolean {
+  return writes.length > 0;
 }
 
 function needsProof({ replica, asideIndex }: LocalReplica): boolean {

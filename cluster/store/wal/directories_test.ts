@@ -155,11 +155,13 @@ describe("a directory that is an older copy", () => {
     assertEquals(c.health.reasons, []);
   });
 
-  it("does not destroy the disk of a member that was evicted beside it", async () => {
-    const { world, disks, join, voter } = await beside("ab");
+  /** "b" crashes so long after the last writes, and returns after its eviction. */
+  async function evictedBeside(afterMs, options) {
+    const { world, disks, join, voter } = await beside("ab", options);
     await world.advance(1_000);
     const restore = disks.get("a").snapshot();
     await write(voter, "new");
+    await world.advance(afterMs);
     for (const name of "ab") world.crash(name);
     restore();
     await join("a");
@@ -167,8 +169,24 @@ describe("a directory that is an older copy", () => {
     assertEquals(await read(voter), ["old"]);
     await join("b");
     await world.advance(15_000);
-    assertMatch(reasons(voter), /b has set aside/);
-    assertEquals(await valuesIn(disks.get("b"), "aside/data-1"), [KEYS.length, "new"]);
+    return { voter, disk: disks.get("b") };
+  }
+
+  for (const [maxProtocol, afterMs] of [[8, 0], [9, 1_000]]) {
+    it(`does not destroy the disk of a member that was evicted beside it, at level ${maxProtocol}`, async () => {
+      const { voter, disk } = await evictedBeside(afterMs, { maxProtocol });
+      assertMatch(reasons(voter), /b has set aside/);
+      assertEquals(await valuesIn(disk, "aside/data-1"), [KEYS.length, "new"]);
+    });
+  }
+
+  it("leaves that member the writes that it had not seen committed, as tails", async () => {
+    const { voter, disk } = await evictedBeside(0);
+    const folders = await disk.data.files.list("aside");
+    const saved = await Promise.all(folders.map((name) => valuesIn(disk, `aside/${name}`)));
+    assertEquals([voter.health.reasons, folders.filter((name) => !/^tail-/.test(name))], [[], []]);
+    assertEquals(saved.reduce((sum, [count]) => sum + count, 0), KEYS.length);
+    assertEquals(new Set(saved.map(([, ...values]) => values.join())), new Set(["new"]));
   });
 
   it("is not suspected after an ordinary eviction", async () => {

@@ -126,11 +126,15 @@ export class Journal {
   /** Sets aside a copy of the files with all records so far. No later record is written before it is complete. */
   setAside(aside: Aside, why: string, done: (folder: string) => void): void {
     const progressed = () => this.#pendingTicks = 0;
+    this.writeAfter(async () =>
+      done(await aside.keep("data", why, (to) => copyJournal(this.#options, to, progressed)))
+    );
+  }
+
+  /** Runs `prepare` once all records so far are written, and again until it succeeds. Later records wait for it. */
+  writeAfter(prepare: () => Promise<void>): void {
     this.#endBatch();
-    const batch = this.#batch();
-    batch.prepare = async () =>
-      done(await aside.keep("data", why, (to) => copyJournal(this.#options, to, progressed)));
-    this.#requestSync(batch);
+    this.#requestSync(Object.assign(this.#batch(), { prepare }));
   }
 
   /** Flushes the remaining records, if the disk accepts them. */

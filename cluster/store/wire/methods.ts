@@ -9,6 +9,7 @@ import { jsonMethod, type Method } from "../../../transport/rpc/method.ts";
 import type { ReplicaRequest, ReplicaResponse } from "../core/messages.ts";
 import type { Operation, Result } from "../core/operation.ts";
 import type { ConsumerPressures } from "../core/consumers.ts";
+import type { LeaderHistory } from "../core/timelines.ts";
 import { operationCodec, resultCodec } from "./operation_codec.ts";
 import { replicaRequestCodec, replicaResponseCodec } from "./replication_codec.ts";
 
@@ -102,6 +103,19 @@ export const MARK_USED: Method<readonly (readonly [key: string, partition: numbe
 
 /** From a member to the leaders of the replicas that it has stopped reading, from protocol 3 on. */
 export const REVOKED: Method<Revoked, null> = jsonMethod("store.revoked", "data");
+
+/** Asks a leader for the histories of partitions, as of their assignment versions or later ones. */
+export interface HistoryQuery {
+  /** See {@link Envelope.generation}. */
+  readonly generation: number;
+  readonly versions: readonly (readonly [partition: number, version: number])[];
+}
+
+/** From protocol 9 on. `null`: the receiver does not lead that partition, or awaits a comparison. */
+export const HISTORIES: Method<HistoryQuery, readonly (LeaderHistory | null)[]> = jsonMethod(
+  "store.histories",
+  "data",
+);
 
 /** Reads a member's wall clock. */
 export const WALL_TIME: Method<null, number> = jsonMethod("store.time", "control");

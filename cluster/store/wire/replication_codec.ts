@@ -6,12 +6,15 @@
 import type { Codec, Reader, Writer } from "../../../transport/rpc/encoding.ts";
 import { Change } from "../core/change.ts";
 import type { Append, ReplicaRequest, ReplicaResponse } from "../core/messages.ts";
+import { timelinesShape } from "../core/timelines.ts";
 import { entriesCodec, writesCodec } from "./entry_codec.ts";
 import { requestIdCodec } from "./operation_codec.ts";
 
 const JSON_MESSAGE = 0, CHUNK = 1, APPEND = 2, APPEND_IN_SYNC = 3;
 /** From protocol level 3: a mark, and then an append. */
 const LOADED_END = 4;
+/** From protocol level 9: the leader's timelines, and then an append, with or without a mark. */
+const TIMELINES = 5;
 const ACK = 1;
 
 export const replicaRequestCodec: Codec<ReplicaRequest> = {
@@ -23,12 +26,14 @@ export const replicaRequestCodec: Codec<ReplicaRequest> = {
   },
   read(reader) {
     const tag = reader.uint();
-    if (tag === LOADED_END) {
-      const loadedEnd = { position: reader.uint(), epoch: reader.float() };
-      return { ...readAppend(reader, reader.uint() === APPEND_IN_SYNC), loadedEnd };
+    if (tag === TIMELINES) {
+      const timelines = JSON.parse(reader.string());
+      if (!timelinesShape(timelines)) reader.fail("the timelines are invalid");
+      return { ...readTaggedAppend(reader, reader.uint()), timelines };
     }
-    if (tag >= APPEND) return readAppend(reader, tag === APPEND_IN_SYNC);
+    if (tag >= APPEND) return readTaggedAppend(reader, tag);
     const request = JSON.parse(reader.string());
+    if (!timelinesShape(request?.timelines ?? [])) reader.fail("the timelines are invalid");
     return tag === JSON_MESSAGE ? request : { ...request, entries: entriesCodec.read(reader) };
   },
 };
@@ -68,8 +73,12 @@ function readOptional(reader: Reader): number | undefined {
 /** Positions are implied, and epochs are relative to the leader's. */
 function writeAppend(
   writer: Writer,
-  { to, inSync, epoch, previous, changes, commitIndex, loadedEnd }: Append,
+  { to, inSync, epoch, previous, changes, commitIndex, loadedEnd, timelines }: Append,
 ): void {
+  if (timelines !== undefined) {
+    writer.uint(TIMELINES);
+    writer.string(JSON.stringify(timelines));
+  }
   if (loadedEnd !== undefined) {
     writer.uint(LOADED_END);
     writer.uint(loadedEnd.position);
@@ -89,6 +98,12 @@ function writeAppend(
     writer.string(change.result);
   }
   writer.uint(commitIndex);
+}
+
+function readTaggedAppend(reader: Reader, tag: number): Append {
+  if (tag !== LOADED_END) return readAppend(reader, tag === APPEND_IN_SYNC);
+  const loadedEnd = { position: reader.uint(), epoch: reader.float() };
+  return { ...readAppend(reader, reader.uint() === APPEND_IN_SYNC), loadedEnd };
 }
 
 function readAppend(reader: Reader, inSync: boolean): Append {

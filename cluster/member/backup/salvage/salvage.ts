@@ -7,6 +7,7 @@ import { bytesFromBase64 } from "../../../../kit/base64.ts";
 import { NO_STATE } from "../../../coordination/core/state.ts";
 import { versionAt, VERSIONS_PER_SECOND } from "../../../coordination/core/versions.ts";
 import { compareMarks } from "../../../store/core/change.ts";
+import { chunksOf } from "../../../store/core/snapshot.ts";
 import type { Damage } from "../../../store/wal/read_only.ts";
 import type { Service } from "../../service.ts";
 import { encodeFrame, writeBackup } from "../format.ts";
@@ -33,7 +34,8 @@ export interface Salvaged {
  * Loads the sources one at a time, and keeps the newest replica of each partition.
  *
  * @param allowsDamage Whether to use what precedes the damage in a source.
- * @throws {Error} When a source is damaged, they are of different clusters, or have no data.
+ * @throws {Error} When a source is damaged, they are of different clusters, have no data, or only some
+ * are tails.
  */
 export async function salvage(
   sources: readonly Source[],
@@ -66,11 +68,23 @@ export async function salvage(
     highest = Math.max(highest, version);
     for (const one of replicas) {
       const { partition, storedSince, replica } = one;
-      if (replica.entries.size > 0) occupied.push({ partition, source, storedSince });
+      const other = newest.values().next().value ?? one;
+      if (other.isTail !== one.isTail) {
+        throw new Error(
+          `${
+            pathOf(one.isTail ? source : other.source)
+          } has only writes that the cluster continued without: salvage such folders into a file of their own`,
+        );
+      }
+      if (replica.entries.size > 0 && !one.isTail) {
+        occupied.push({ partition, source, storedSince });
+      }
       const best = newest.get(partition);
       if (best === undefined || compareReplicas(one, best) > 0) newest.set(partition, one);
+      const unused = newest.get(partition) === one ? best : one;
+      if (unused?.isTail) addMissing(newest.get(partition)!, unused);
       // The replicas of a source share objects, so one that is kept may retain the others.
-      (newest.get(partition) === one ? best : one)?.replica.clear();
+      unused?.replica.clear();
     }
   }
   if (first === undefined || newest.size === 0) {
@@ -112,6 +126,15 @@ export function backupOf(
     // the time and a margin exceed those.
     yield encodeFrame({ type: "token", content: highest + VERSIONS_PER_SECOND });
   }());
+}
+
+/** Tails of one partition have different keys, so the older one adds to the newer. */
+function addMissing({ replica: { entries } }: StoredReplica, older: StoredReplica): void {
+  for (const chunk of chunksOf(older.replica, () => 64 * 1024)) {
+    for (const [key, text, position, expiresAtMs] of chunk.entries) {
+      if (entries.peek(key).text === null) entries.apply(key, text, position, expiresAtMs);
+    }
+  }
 }
 
 /** Positive if `a` is the better one. Logs are compared as in Raft's election restriction (§5.4.1). */

@@ -15,7 +15,7 @@ export interface Source {
 }
 
 const STORE_FILE = /^(former-\w*-)?(?:log|snapshot)-[1-9]\d*(\.tmp)?$/;
-const ASIDE_FOLDER = /^data-\d+$/;
+const ASIDE_FOLDER = /^(?:data|tail)-\d+$/;
 
 /** A path or pattern that names a source on the command line. */
 export function pathOf({ directory, prefix }: Source): string {

@@ -3,6 +3,7 @@ import type { Mark } from "../../../store/core/change.ts";
 import type { Replica } from "../../../store/core/replica.ts";
 import { Replicas } from "../../../store/server/replicas.ts";
 import { type Damage, replayReadOnly } from "../../../store/wal/read_only.ts";
+import { TAIL_REPLICA } from "../../../store/wal/tails.ts";
 import type { Source } from "./sources.ts";
 
 /** A replica from a source, with its whole log applied. */
@@ -18,6 +19,8 @@ export interface StoredReplica {
   readonly isDamaged: boolean;
   /** Whether it lacks entries, as the damage is in its part of a snapshot. */
   readonly isFragment: boolean;
+  /** Whether it has only the writes at the end of a log. */
+  readonly isTail: boolean;
 }
 
 /** The content of a source. */
@@ -45,7 +48,7 @@ export async function loadReplicas(source: Source): Promise<StoredReplicas> {
     if (record[0] === "make") lastMade = record[1];
   });
   const replicas: StoredReplica[] = [];
-  for (const [partition, { replica, storedSince, recoveryVersion = 0 }] of content.all) {
+  for (const [partition, { id, replica, storedSince, recoveryVersion = 0 }] of content.all) {
     const last = replica.log.markAt(replica.log.lastIndex);
     version = Math.max(version, storedSince, recoveryVersion, replica.epoch, last.epoch);
     if (!replica.isComplete) continue;
@@ -53,7 +56,8 @@ export async function loadReplicas(source: Source): Promise<StoredReplicas> {
     replica.commit(last.position);
     const isFragment = damage?.isInSnapshot === true && partition === lastMade;
     const isDamaged = damage !== undefined;
-    replicas.push({ partition, replica, source, storedSince, last, isDamaged, isFragment });
+    const isTail = id === TAIL_REPLICA;
+    replicas.push({ partition, replica, source, storedSince, last, isDamaged, isFragment, isTail });
   }
   return { lineage: content.lineage, replicas, version, damage };
 }
