@@ -10,7 +10,12 @@ import { largeConsumers, managedPressuresOf } from "../core/reserve.ts";
 import { REPAIR_LIMIT_SHARE, THRESHOLDS } from "../core/thresholds.ts";
 import type { Replicas } from "../server/replicas.ts";
 import { type Pressure, REPORT_PRESSURE } from "../wire/methods.ts";
-import { defaultMaxCacheBytes, defaultMaxDataBytes, processLimitBytes } from "./default_budget.ts";
+import {
+  defaultMaxCacheBytes,
+  defaultMaxDataBytes,
+  processLimitBytes,
+  processMemory,
+} from "./default_budget.ts";
 import {
   fullMemberReason,
   fullStoreReason,
@@ -242,8 +247,11 @@ export class MemoryBudget {
     usage.allowsPrefixIndexes = usage.pinnedBytes + 1.25 * this.#droppedIndexBytes < maxBytes;
   }
 
-  /** Not before there is data, as finding the default loads `node:v8`. */
+  /** Not before there is data, as finding the limits loads `node:v8`. */
   #applyDefault(): void {
+    if (this.replicas.heapLimitBytes === Infinity) {
+      this.replicas.heapLimitBytes = processMemory().heapLimitBytes;
+    }
     if (this.replicas.maxBytes < Infinity) return;
     this.replicas.maxBytes = defaultMaxDataBytes();
     this.maxCacheBytes = defaultMaxCacheBytes();

@@ -7,7 +7,7 @@ import { exclusive } from "../../services/objects/mod.ts";
 import { assertRefused, clusterOf, MIB, range, usageOf } from "../_harness.ts";
 import { runtimeOf, withDisks } from "../wal/_harness.ts";
 import { REPORT_PRESSURE } from "../wire/methods.ts";
-import { defaultMaxCacheBytes } from "./default_budget.ts";
+import { defaultMaxCacheBytes, processMemory } from "./default_budget.ts";
 
 const PAGE = "x".repeat(20_000);
 
@@ -21,6 +21,37 @@ async function fill(store) {
 }
 
 describe("the memory budget", () => {
+  it("lets uncommitted changes take only a share of the heap, however large it is", async () => {
+    const { members: [a] } = await clusterOf("a", { maxDataBytes: 1_024 * MIB, partitions: 1 });
+    await a.store("s").set("k", 1);
+    const { data } = runtimeOf(a), { replicas } = data;
+    assertEquals(replicas.heapLimitBytes, processMemory().heapLimitBytes);
+    replicas.heapLimitBytes = 272 * MIB;
+    const refusals = (request, limitMiB) =>
+      [0, 1].map((excess) => {
+        replicas.usage.uncommittedBytes = limitMiB * MIB + excess;
+        return data.leaderOf(0).limits.refuseChange(MIB, request)?.reason;
+      });
+    assertEquals(refusals(["client", 1, 1], 10), [undefined, "busy"]);
+    assertEquals(refusals(undefined, 20), [undefined, "busy"]);
+    replicas.usage.uncommittedBytes = 0;
+  });
+
+  it("keeps the writes that a member with a disk has missed, although it is full", async () => {
+    const { world, join } = withDisks({ maxDataBytes: 2 * MIB, partitions: 1 });
+    const [a, , c] = [await join("a"), await join("b"), await join("c")];
+    await world.advance(5_000);
+    await fill(a.store("large"));
+    const snapshotOf = (member) => runtimeOf(member).data.replica(0).snapshot;
+    const before = snapshotOf(c);
+    await c.close();
+    for (const i of range(100)) await a.store("small").set(`${i}`, i);
+    await world.advance(2_000);
+    const returned = await join("c");
+    await world.advance(5_000);
+    assertEquals(snapshotOf(returned), before);
+  });
+
   it("evicts caches first, then refuses growth, while reads, deletes and locks go on", async () => {
     const { world, members: [a, b] } = await clusterOf("abc", { maxDataBytes: 2 * MIB });
     const [cache, store] = [a.store("cache", { evict: "lru" }), b.store("s")];

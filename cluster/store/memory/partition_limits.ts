@@ -5,6 +5,7 @@ import { managedConsumerOf, NAMESPACE_RULES } from "../core/consumers.ts";
 import { isNamed } from "../core/deduplication.ts";
 import type { Limits } from "../core/executor.ts";
 import { isGrouped, namespaceOf } from "../core/keys.ts";
+import { heapShareBytes } from "../core/log_retention.ts";
 import { REFUSED, type Refused } from "../core/operation.ts";
 import type { Replica } from "../core/replica.ts";
 import { fitsReserve } from "../core/reserve.ts";
@@ -75,15 +76,16 @@ export class PartitionLimits implements Limits {
   }
 
   refuseChange(bytes: number, request: RequestId | undefined): Refused | undefined {
-    const { usage, maxBytes } = this.#budget.replicas;
+    const { usage, maxBytes, heapLimitBytes } = this.#budget.replicas;
     const ownBytes = this.#replica.log.uncommittedBytes;
     const hasNoRoomForIds = usage.deduplicationBytes > RESERVE_BYTES &&
       usage.pinnedBytes >= maxBytes;
     if (hasNoRoomForIds && request !== undefined && isNamed(request[0])) return REFUSED.full;
     if (ownBytes === 0 && bytes <= SMALL_CHANGE_BYTES) return undefined;
+    const heapBytes = heapShareBytes(heapLimitBytes);
     const limitBytes = request === undefined
-      ? MAX_MEMBER_BYTES
-      : Math.min(PORTIONS.uncommitted * maxBytes, MAX_PARTITION_BYTES / 2) *
+      ? Math.min(MAX_MEMBER_BYTES, 2 * heapBytes)
+      : Math.min(PORTIONS.uncommitted * maxBytes, MAX_PARTITION_BYTES / 2, heapBytes / 2) *
         (ownBytes === 0 ? 2 : 1);
     return usage.uncommittedBytes > limitBytes || ownBytes > MAX_PARTITION_BYTES
       ? REFUSED.busy

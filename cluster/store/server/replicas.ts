@@ -11,6 +11,7 @@ import {
 } from "../../coordination/core/deletion.ts";
 import { assert } from "../../../kit/pure/assert.ts";
 import type { Change } from "../core/change.ts";
+import { hasRoomForTransfers, retainedBytes, retainedChanges } from "../core/log_retention.ts";
 import type { ReplicaId } from "../core/messages.ts";
 import type { WalRecord } from "../core/records.ts";
 import { Replica } from "../core/replica.ts";
@@ -41,12 +42,6 @@ export interface LocalReplica {
   asideIndex?: number | undefined;
 }
 
-/** Committed changes that are retained for lagging replicas, over all partitions. */
-const RETAINED_BYTES = 64 * 1024 * 1024;
-/** With persistence more are useful, as long as they are smaller than a snapshot. */
-const RETAINED_BYTES_WITH_DISK = 512 * 1024 * 1024;
-/** While no replica lags, only those that a replica may not know to be committed when it restarts from its disk, or that a database may lose in a failover. */
-const RETAINED_CHANGES = 2_048;
 const CHUNK_BYTES = 64 * 1024;
 
 /** A leader's history has all commits of a replica. Its uncommitted changes are judged by the fork. */
@@ -69,8 +64,10 @@ export class Replicas implements JournalContent {
   /** The cluster that they belong to; empty before there was one. */
   lineage: string = "";
   journal: Journal | undefined;
-  /** The member's memory budget. Retained changes use only what the data leaves of it. */
+  /** The member's memory budget. */
   maxBytes: number = Infinity;
+  /** The limit of the JavaScript heap, once the member has data. */
+  heapLimitBytes: number = Infinity;
   #hash = keyHash("");
   #copyJournal: (why: string) => void = () => {};
   #saveTail: (tail: Tail) => void = () => {};
@@ -201,18 +198,15 @@ export class Replicas implements JournalContent {
     this.journal?.add(record);
   }
 
-  /** Trims a log to its share. Changes after `neededAfter` stay while logs take less than half the budget. */
+  /** Trims a log to its share. Changes after `neededAfter` stay while there is room. */
   trimLog({ replica, hasLaggingPeer }: LocalReplica, neededAfter: number = Infinity): void {
     const isVolatile = this.journal === undefined && replica.database === undefined;
     if (!hasLaggingPeer && isVolatile) return replica.log.trim(0, 0, Infinity);
-    const { usage, maxBytes, all: { size } } = this;
-    const wantedBytes = hasLaggingPeer && this.journal !== undefined
-      ? Math.max(RETAINED_BYTES, Math.min(RETAINED_BYTES_WITH_DISK, usage.entryBytes))
-      : RETAINED_BYTES;
+    const { size } = this.all;
     replica.log.trim(
-      Math.min(wantedBytes, maxBytes / 4, maxBytes - usage.dataBytes) / size,
-      hasLaggingPeer ? Infinity : Math.max(4, RETAINED_CHANGES / size),
-      usage.logBytes < maxBytes / 2 ? neededAfter : Infinity,
+      retainedBytes(this, this.journal !== undefined, hasLaggingPeer) / size,
+      retainedChanges(size, hasLaggingPeer),
+      hasRoomForTransfers(this) ? neededAfter : Infinity,
     );
   }
 

@@ -7,18 +7,21 @@ const MIB = 2 ** 20;
 
 describe("a member's replicas", () => {
   for (
-    const [hasDisk, entriesMiB, budgetMiB, keptMiB] of [
+    const [hasDisk, entriesMiB, budgetMiB, keptMiB, heapMiB = Infinity] of [
       [false, 100, Infinity, 64],
       [true, 1, Infinity, 64],
       [true, 100, Infinity, 100],
       [true, 600, Infinity, 512],
-      [true, 90, 100, 10],
+      [true, 85, 100, 15],
+      [true, 100, 100, 10],
+      [true, 90, 600, 10, 272],
     ]
   ) {
     it(`retain ${keptMiB} MiB of changes beside ${entriesMiB} of ${budgetMiB} MiB, ${hasDisk ? "with" : "without"} persistence`, () => {
       const replicas = new Replicas();
       replicas.apply(["make", 0, "a#1", 1, true]);
       Object.assign(replicas, { maxBytes: budgetMiB * MIB, journal: hasDisk ? {} : undefined });
+      replicas.heapLimitBytes = heapMiB * MIB;
       replicas.usage.entryBytes = entriesMiB * MIB;
       const { replica } = replicas.get(0);
       const result = "x".repeat(MIB - 200);
