@@ -46,6 +46,12 @@ export class Backups implements BackupCommands {
     if (backendOf(this.#context.coordination)!.hasConsensus === false) {
       throw new ClusterError("noAgreement", "Cannot back up or restore as gossip() has no stores");
     }
+    if (this.#context.state.partitions.length === 0) {
+      throw new ClusterError(
+        "noMajority",
+        "Cannot back up or restore as this member is still starting: try again once it is ready, or give another member with --url",
+      );
+    }
   }
 
   backup(options: BackupOptions): ReadableStream<Uint8Array> {

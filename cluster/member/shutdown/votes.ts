@@ -18,7 +18,8 @@ export function leaveCommand(
   const isDrained = record?.weight === 0 && options.member.weight !== 0;
   const keepsVote = !permanent && !isDrained && record?.disk !== undefined && votes !== undefined &&
     hasFeature(state, "keptVotes");
-  return { type: "leave", member, returns: !movesReplicas, ...(keepsVote && { keepsVote }) };
+  const returns = !movesReplicas && !isDrained;
+  return { type: "leave", member, returns, ...(keepsVote && { keepsVote }) };
 }
 
 /** The state shows a majority that has closed at once, whereas `hasQuorum` waits for a timeout. */

@@ -145,6 +145,16 @@ describe("the voters of a persistent cluster shrink", () => {
     assertEquals(voters().length, 1);
   });
 
+  it("without a health reason for a drained member, which remove() still finds", async () => {
+    const { machines, time, stop } = await persistent("abc");
+    const { cluster } = machines.of("a");
+    await time.during(cluster.drain("c"));
+    await stop("c");
+    await machines.advance(3_000);
+    assertEquals(cluster.health, { status: "healthy", ready: true, reasons: [] });
+    await time.during(cluster.remove("c"));
+  });
+
   it("with each eviction of a member that has closed", async () => {
     const { machines, stop, voters, assertServes } = await persistent("abcde");
     for (const [name, before, after] of [["e", 5, 3], ["d", 3, 3], ["c", 3, 1], ["b", 1, 1]]) {

@@ -360,7 +360,9 @@ export class DataPlane implements LeadersHost, RouterHost {
     this.#scheduleHeartbeat();
     const commitSum = this.#leaders.heartbeat();
     this.isBusy = commitSum !== this.#commitSum &&
-      !this.assignments.state.members.some(({ leaving }) => leaving === "permanently");
+      !this.assignments.state.members.some(({ leaving, session }) =>
+        leaving === "permanently" && session
+      );
     this.#commitSum = commitSum;
     this.#checkClock();
     this.#comparisons.heartbeat();
