@@ -80,7 +80,7 @@ export function createRuntime(
   // Shared by the disk and the network, so that the writes of one turn are synced and sent together.
   const deferBatched = batchedDefer(environment.defer, fail);
   const writer = `${name} ${Math.floor(random() * 2 ** 52).toString(36)}`;
-  const persistence = new Persistence({
+  const persistence: Persistence = new Persistence({
     clock,
     defer: deferBatched,
     logger,
@@ -96,6 +96,10 @@ export function createRuntime(
         `${runtime.name} has set aside files that may hold writes which the cluster lacks, in ${folders}: see "Files that were set aside" in the runbook`,
         forMs,
       ),
+    reportSpace: (forMs) => {
+      const problem = persistence.spaceProblem(runtime.name);
+      if (problem !== undefined) runtime.monitor.raise("space", problem, forMs);
+    },
   });
   const hasAppData = hasApplicationData(rest);
   const streams = memberTransport((simulatedHost?.transport ?? transport)!, options(), clock);

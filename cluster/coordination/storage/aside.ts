@@ -46,6 +46,15 @@ export class Aside {
     return finished;
   }
 
+  /** The folders that hold damaged files. */
+  async damaged(): Promise<readonly string[]> {
+    const found: string[] = [];
+    for (const folder of ["data", "raft"].map((kind) => `${this.#path}/damaged-${kind}`)) {
+      if ((await namesIn(this.#files, folder)).length > 0) found.push(folder);
+    }
+    return found;
+  }
+
   /** Keeps files for which there is no proof. @returns Their folder. */
   async keep(kind: AsideKind | "tail", why: string, fill: Fill): Promise<string> {
     const taken = await this.#finished(kind === "tail" ? TAIL : KEPT);

@@ -4,7 +4,7 @@
  * @module
  */
 import type { AddressMonitor } from "../../coordination/address_monitor.ts";
-import { memberOf } from "../../coordination/core/state.ts";
+import { memberOf, nameOf } from "../../coordination/core/state.ts";
 import type { PeerMonitor } from "../../coordination/peer_monitor.ts";
 import type { RuntimeContext } from "../runtime_context.ts";
 import type { Service } from "../service.ts";
@@ -18,6 +18,7 @@ type HealthSources =
   & { readonly monitor: PeerMonitor; readonly services: readonly Service[] }
   & { readonly addressMonitor: Pick<AddressMonitor, "problem"> | undefined }
   & { readonly data: { readonly comparisonProblem: string | undefined } }
+  & { readonly persistence: { spaceProblem(name: string): string | undefined } }
   & Readonly<
     Record<"data" | "requests" | "backups", { readonly healthReasons: readonly string[] }>
   >;
@@ -26,6 +27,8 @@ type HealthSources =
 export function memberHealth(runtime: HealthSources, isCurrent: boolean): ClusterHealth {
   const { refusal, stalled } = runtime.strategy;
   const outage = refusal ?? runtime.strategy.outage;
+  // The monitor reports it too, but only while this member has a session.
+  const spaceProblem = runtime.persistence.spaceProblem(nameOf(runtime.strategy.member));
   return healthOf({
     ...(outage !== undefined && { outage }),
     ...(stalled !== undefined && { stalled }),
@@ -36,6 +39,7 @@ export function memberHealth(runtime: HealthSources, isCurrent: boolean): Cluste
     comparisonProblem: runtime.data.comparisonProblem,
     dataProblems: [
       ...[runtime.addressMonitor?.problem ?? []].flat(),
+      ...spaceProblem === undefined ? [] : [spaceProblem],
       ...runtime.data.healthReasons,
       ...runtime.requests.healthReasons,
       ...runtime.backups.healthReasons,
@@ -44,7 +48,7 @@ export function memberHealth(runtime: HealthSources, isCurrent: boolean): Cluste
         memberOf(runtime.state, runtime.strategy.member),
         runtime.monitor,
         runtime.services.flatMap(({ health }) => health?.(runtime) ?? []),
-      ),
+      ).filter((text) => text !== spaceProblem),
     ],
   });
 }

@@ -1,30 +1,65 @@
 import type { Aside } from "../../coordination/storage/aside.ts";
 import type { Clock } from "../../../kit/clock.ts";
 import { listed } from "../../../kit/pure/words.ts";
+import type { Journal } from "../wal/journal.ts";
 
 const CHECK_INTERVAL_MS = 2_000;
+const REPORT_MS = 2 * CHECK_INTERVAL_MS;
 
-/** Names the folders that were set aside without proof in health, until an operator has deleted them. */
+/** Options of {@link AsideReports}. */
+export interface AsideReportsOptions {
+  readonly clock: Clock;
+  /** Shows in health, for a time, the folders that are set aside without proof. */
+  readonly reportAside: (folders: string, forMs: number) => void;
+  /** Shows {@link AsideReports.spaceProblem} in the health of the other members, for a time. */
+  readonly reportSpace: (forMs: number) => void;
+}
+
+/**
+ * Names the folders that were set aside in health: those without proof until an operator has deleted
+ * them, and those with damaged files while the disk takes no writes.
+ */
 export class AsideReports {
   readonly #aside: Aside;
-  readonly #clock: Clock;
-  readonly #report: (folders: string, forMs: number) => void;
+  readonly #options: AsideReportsOptions;
+  readonly #journal: () => Journal | undefined;
+  #damaged: readonly string[] = [];
   #cancel: (() => void) | undefined;
   #isClosed = false;
 
-  constructor(aside: Aside, clock: Clock, report: (folders: string, forMs: number) => void) {
+  constructor(aside: Aside, options: AsideReportsOptions, journal: () => Journal | undefined) {
     this.#aside = aside;
-    this.#clock = clock;
-    this.#report = report;
+    this.#options = options;
+    this.#journal = journal;
   }
 
-  /** Looks now, and again for as long as there is such a folder. */
+  /** Cause and remedy, if the disk takes no writes, and `aside` takes or needs space on it. */
+  spaceProblem(name: string): string | undefined {
+    const { hasFailed = false, unfitCopyBytes } = this.#journal() ?? {};
+    if (!hasFailed || this.#isClosed) return undefined;
+    const folders = listed(this.#damaged, ", ");
+    if (unfitCopyBytes !== undefined) {
+      const mib = Math.ceil(unfitCopyBytes / 2 ** 20);
+      return `${name} takes no writes until it has set aside a copy of its data, which needs ${mib} MiB of free space: enlarge the disk, or free space on it` +
+        (folders && `, as by moving ${folders} away`);
+    }
+    return folders === ""
+      ? undefined
+      : `${name} keeps damaged files in ${folders}, and its disk takes no writes: if it is full, move those away`;
+  }
+
+  /** Looks now, and again for as long as there is something to report. */
   check(): void {
-    void this.#aside.kept().catch(() => []).then((folders) => {
-      if (this.#isClosed || folders.length === 0) return;
-      this.#report(listed(folders, ", "), 2 * CHECK_INTERVAL_MS);
+    const { clock, reportAside, reportSpace } = this.#options;
+    const lists = [this.#aside.kept(), this.#aside.damaged()].map((list) => list.catch(() => []));
+    void Promise.all(lists).then(([kept, damaged]) => {
+      const hasFailed = this.#journal()?.hasFailed === true;
+      this.#damaged = damaged!;
+      if (this.#isClosed || (kept!.length === 0 && !hasFailed)) return;
+      if (kept!.length > 0) reportAside(listed(kept!, ", "), REPORT_MS);
+      if (hasFailed) reportSpace(REPORT_MS);
       this.#cancel?.();
-      this.#cancel = this.#clock.setTimer(CHECK_INTERVAL_MS, () => this.check());
+      this.#cancel = clock.setTimer(CHECK_INTERVAL_MS, () => this.check());
     });
   }
 

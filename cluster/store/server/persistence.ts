@@ -11,7 +11,7 @@ import { Aside } from "../../coordination/storage/aside.ts";
 import type { Damage } from "../../coordination/storage/damage.ts";
 import { DamagedFileError, type Folder } from "../wal/folder.ts";
 import { moveJournal } from "../wal/journal_copy.ts";
-import { AsideReports } from "./aside_reports.ts";
+import { AsideReports, type AsideReportsOptions } from "./aside_reports.ts";
 import { Journal, type JournalOptions } from "../wal/journal.ts";
 import { Replicas } from "./replicas.ts";
 import { SavedTails } from "./saved_tails.ts";
@@ -25,15 +25,13 @@ const SIMULATED_LOG = { directory: "data", slackBytes: 1_024, aheadBytes: 1_024 
 
 /** Options of {@link Persistence}. */
 export interface PersistenceOptions
-  extends Pick<JournalOptions, "clock" | "defer" | "logger" | "fail"> {
+  extends Pick<JournalOptions, "clock" | "defer" | "logger" | "fail">, AsideReportsOptions {
   /** The member's directory; `undefined`: all data is in memory. */
   readonly dir: string | OpenDisk | undefined;
   /** Whether the application has partition data of its own that a restart loses. */
   readonly hasVolatileData: boolean;
   /** Commits a change of this member's profile. */
   readonly announce: (profile: Partial<Profile>) => Promise<unknown>;
-  /** Shows in health, for a time, the folders that are set aside without proof. */
-  readonly reportAside: (folders: string, forMs: number) => void;
 }
 
 /** Opens and closes the write-ahead log of a member, and tells the cluster about its disk. */
@@ -62,6 +60,11 @@ export class Persistence {
     if (dir === undefined) return { durable: false };
     const disk = this.replicas.hasDiskFailed ? "fails" : "works";
     return { durable: !hasVolatileData && this.#namesCluster, disk };
+  }
+
+  /** {@link AsideReports.spaceProblem}. */
+  spaceProblem(name: string): string | undefined {
+    return this.#asideReports?.spaceProblem(name);
   }
 
   /** Replays the log. @throws {Error} When it cannot be read, or another process has locked it. */
@@ -123,13 +126,13 @@ export class Persistence {
   }
 
   async #open(): Promise<void> {
-    const { dir, clock, reportAside } = this.#options;
+    const { dir, clock } = this.#options;
     if (dir === undefined) return;
     const folder = typeof dir === "string"
       ? await this.#lockFolder(`${dir}/data`)
       : { ...SIMULATED_LOG, files: dir(clock) };
     const aside = new Aside(folder.files, typeof dir === "string" ? `${dir}/aside` : "aside");
-    this.#asideReports = new AsideReports(aside, clock, reportAside);
+    this.#asideReports = new AsideReports(aside, this.#options, () => this.replicas.journal);
     try {
       await this.#replay(folder, aside);
     } catch (error) {
@@ -162,7 +165,10 @@ export class Persistence {
   }
 
   async #replay(folder: Folder, aside: Aside): Promise<void> {
-    const changed = () => this.#announce();
+    const changed = () => {
+      this.#announce();
+      this.#asideReports!.check();
+    };
     const journal = await Journal.open({
       ...this.#options,
       ...folder,

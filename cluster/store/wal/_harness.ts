@@ -48,5 +48,29 @@ export function withDisks(options: Partial<ClusterOptions> = {}): {
   return { world, disks, errors, join };
 }
 
+/**
+ * Makes a write fail with `ENOSPC` while `isFull(path)` holds, from the member's next start on. As on
+ * a real disk, a replay can still rewrite what it has read.
+ */
+export function limitSpace({ data }: PersistentStorage, isFull: (path: string) => boolean): void {
+  const opener = data.opener.bind(data);
+  data.opener = (random) => (clock) => {
+    const files = opener(random)(clock);
+    const open = async (path, mode) => {
+      const file = await files.open(path, mode);
+      let isReplayed = false;
+      return {
+        ...file,
+        read: (...args) => (isReplayed = true, file.read(...args)),
+        write: (...args) =>
+          isReplayed || !isFull(path)
+            ? file.write(...args)
+            : Promise.reject(Object.assign(new Error("no space"), { code: "ENOSPC" })),
+      };
+    };
+    return { ...files, open };
+  };
+}
+
 export const runtimeOf = (cluster: Cluster): MemberRuntime =>
   engineInternalsOf(cluster, "inspect").running("inspect");

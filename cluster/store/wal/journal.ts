@@ -5,6 +5,7 @@
  */
 import { abortable } from "@std/async";
 import type { Aside } from "../../coordination/storage/aside.ts";
+import { errorCode } from "../../../kit/files/file_system.ts";
 import type { Logger } from "../../../kit/logger.ts";
 import type { WalRecord } from "../core/records.ts";
 import { type Body, BodyEncoder } from "./batch_body.ts";
@@ -57,6 +58,8 @@ const TICK_MS = 500;
 /** A write that is pending for this many ticks counts as failed. A pause of the process adds only one. */
 const HUNG_TICKS = 10;
 const COMPACTION_RETRY_MS = 30_000;
+/** Each attempt at a copy that does not fit fills the disk for a moment, so there are few. */
+const COPY_RETRY_MS = 10_000;
 
 /** A write-ahead log with compaction. */
 export class Journal {
@@ -80,6 +83,8 @@ export class Journal {
   #pendingTicks = 0;
   /** Whether writes fail or hang. No record is dropped: they are retried twice a second. */
   hasFailed: boolean = false;
+  /** The size of the copy for {@link setAside}, while the disk has no room for it. */
+  unfitCopyBytes: number | undefined;
 
   private constructor(options: JournalOptions, recovered: Recovered) {
     this.#options = options;
@@ -126,9 +131,20 @@ export class Journal {
   /** Sets aside a copy of the files with all records so far. No later record is written before it is complete. */
   setAside(aside: Aside, why: string, done: (folder: string) => void): void {
     const progressed = () => this.#pendingTicks = 0;
-    this.writeAfter(async () =>
-      done(await aside.keep("data", why, (to) => copyJournal(this.#options, to, progressed)))
-    );
+    const { clock } = this.#options;
+    let unfit: { readonly error: unknown; readonly untilMs: number } | undefined;
+    this.writeAfter(async () => {
+      if (unfit !== undefined && clock.now() < unfit.untilMs) throw unfit.error;
+      try {
+        done(await aside.keep("data", why, (to) => copyJournal(this.#options, to, progressed)));
+        this.unfitCopyBytes = undefined;
+      } catch (error) {
+        const isFull = errorCode(error) === "ENOSPC" || errorCode(error) === "EDQUOT";
+        unfit = isFull ? { error, untilMs: clock.now() + COPY_RETRY_MS } : undefined;
+        this.unfitCopyBytes = isFull ? this.#bytes : undefined;
+        throw error;
+      }
+    });
   }
 
   /** Runs `prepare` once all records so far are written, and again until it succeeds. Later records wait for it. */

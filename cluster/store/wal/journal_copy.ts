@@ -3,22 +3,33 @@
  *
  * @module
  */
+import { deleteDurable } from "../../coordination/core/deletion.ts";
 import { errorCode, type FileSystem } from "../../../kit/files/file_system.ts";
 import { type Folder, journalFiles } from "./folder.ts";
 
 const STEP_BYTES = 4 * 1024 * 1024;
 
-/** Copies a journal to which nothing is appended meanwhile. @param progressed Called after each step. */
+/**
+ * Copies a journal to which nothing is appended meanwhile. After a failure it removes the unfinished
+ * copy, which may have taken the space that the Raft log needs.
+ *
+ * @param progressed Called after each step.
+ */
 export async function copyJournal(from: Folder, to: string, progressed: () => void): Promise<void> {
   const { files, directory } = from;
   const copied = new Set<string>();
   // A compaction that is ending may replace the oldest files by a snapshot.
   for (let names = await journalFiles(from); names.length > 0;) {
     for (const name of names) {
-      await copyFile(files, `${directory}/${name}`, `${to}/${name}`, progressed).catch((error) => {
-        if (errorCode(error) !== "ENOENT") throw error;
-      });
       copied.add(name);
+      try {
+        await copyFile(files, `${directory}/${name}`, `${to}/${name}`, progressed);
+      } catch (error) {
+        if (errorCode(error) === "ENOENT") continue;
+        const remove = () => [...copied].map((one) => files.remove(`${to}/${one}`));
+        await Promise.allSettled(deleteDurable({ reason: "empty", entries: 0 }, remove));
+        throw error;
+      }
     }
     names = (await journalFiles(from)).filter((name) => !copied.has(name));
   }
