@@ -2,7 +2,7 @@
 import { assert, assertEquals } from "@std/assert";
 import { describe, it } from "node:test";
 import { assertRefused } from "./_harness.ts";
-import { runtimeOf, withDisks } from "./wal/_harness.ts";
+import { limitSpace, runtimeOf, withDisks } from "./wal/_harness.ts";
 import { memberOnly } from "../../tests/support/callers.ts";
 
 /** The results of `get`, `nearest` and `list`, or the reasons why they fail. */
@@ -86,4 +86,46 @@ describe("reads with full disks", () => {
       assert(clock.now() - startMs < 2 * local.leaseMs);
     },
   );
+});
+
+describe("a restart of all members with full disks", () => {
+  /** `meanwhile` runs while they are down. */
+  async function restart({ world, disks, join }, meanwhile = () => {}) {
+    const space = { isFull: true };
+    await world.advance(2_000);
+    for (const name of "abc") world.crash(name), limitSpace(disks.get(name), () => space.isFull);
+    meanwhile();
+    const members = await Promise.all([..."abc"].map((name) => join(name)));
+    await world.advance(5_000);
+    return { members, space };
+  }
+
+  it("keeps reads going, names the disks, and takes writes once there is space", async () => {
+    const setup = await cluster();
+    const { members, members: [a], space } = await restart(setup);
+    for (const one of members) assertEquals(await reads(one.store("idle")), [1, 1, 2]);
+    await assertRefused(a.store("idle").set("y", 2), "diskFailed");
+    const named = a.health.reasons.map((reason) =>
+      /^the disk of (.) takes no writes/.exec(reason)?.[1]
+    );
+    assertEquals([a.health.status, named], ["degraded", [..."abc"]]);
+    space.isFull = false;
+    await setup.world.advance(3_000);
+    await a.store("idle").set("y", 2);
+    assertEquals(a.health.reasons, []);
+  });
+
+  for (const older of "abc") {
+    it(`serves no outdated value if the data of ${older} is an older copy`, async () => {
+      const setup = await cluster();
+      await setup.world.advance(2_000);
+      const restore = setup.disks.get(older).data.snapshot();
+      await setup.a.store("idle").set("x", 2);
+      const { members } = await restart(setup, restore);
+      const expected = members[0].leader("").name === older ? "diskFailed" : 2;
+      for (const one of members) {
+        assertEquals(await one.store("idle").get("x").catch(({ reason }) => reason), expected);
+      }
+    });
+  }
 });

@@ -5,8 +5,10 @@
  */
 import { abortable } from "@std/async";
 import { APPLIED } from "../../coordination/applied.ts";
-import { memberOf } from "../../coordination/core/state.ts";
+import { awaitedDirectories } from "../../coordination/core/replicas/displaced.ts";
+import { memberOf, type State } from "../../coordination/core/state.ts";
 import { ClusterError } from "../../coordination/errors.ts";
+import { listed } from "../../../kit/pure/words.ts";
 import { StoppedError } from "../../../kit/stopped_error.ts";
 import { pause, within } from "../../../kit/scheduling/clock_waits.ts";
 import type { StoreContext } from "../../store/caller/member.ts";
@@ -62,6 +64,18 @@ interface Snapshot {
   cancelTimeout: () => void;
 }
 
+/** @throws {ClusterError} `noLeader`, if a restore would wait for an operator. */
+export function assertNoDirectoryAwaited(state: State): void {
+  const names = awaitedDirectories(state).map((name) => `"${name}"`);
+  if (names.length === 0) return;
+  throw new ClusterError(
+    "noLeader",
+    `Cannot restore as partitions wait for the directories of ${
+      listed(names, ", ")
+    }: run "ck-cluster remove NAME" for each to give up that data, and restore again`,
+  );
+}
+
 /** One member's side of both. */
 export class LeaderService {
   readonly formats: StoredFormats;
@@ -113,6 +127,10 @@ export class LeaderService {
         return response as Calls[T][1];
       }
       await pause(clock, RETRY_MS);
+      // The sessions of the former members may have outlasted the start of the restore.
+      if ("restore" in body && body.restore === undefined) {
+        assertNoDirectoryAwaited(this.#context.state);
+      }
       if ("restore" in body && this.#context.state.restore?.id !== body.restore) {
         throw new ClusterError(
           "restoring",

@@ -31,7 +31,7 @@ import {
 import { gunzipIfNeeded } from "./gzip.ts";
 import { makeRoomForPolicies } from "./policy_room.ts";
 import type { StoredFormats } from "./stored_formats.ts";
-import type { LeaderService } from "./leader_service.ts";
+import { assertNoDirectoryAwaited, type LeaderService } from "./leader_service.ts";
 import type { BackupOptions } from "./types.ts";
 
 const CONCURRENT_FRAMES = 4;
@@ -63,6 +63,7 @@ export class Restore {
     if (!hasFeature(this.#context.state, "backups")) {
       throw upgradePending(this.#context.state, "restore", "backups");
     }
+    assertNoDirectoryAwaited(this.#context.state);
     const read = gunzipIfNeeded(input);
     let bytes = 0;
     let frames = readBackup(async () => {

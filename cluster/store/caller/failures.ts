@@ -1,3 +1,7 @@
+import {
+  describeDisplaced,
+  isOnStandInDirectory,
+} from "../../coordination/core/replicas/displaced.ts";
 import { remedyFor, tooFewReplicas } from "../../coordination/core/replicas/min_replicas.ts";
 import { memberOf, nameOf } from "../../coordination/core/state.ts";
 import { ClusterError } from "../../coordination/errors.ts";
@@ -102,9 +106,14 @@ export function causeOfStall({ state, local, monitor }: MemberContext, partition
     }
     return ["noMajority", "this member cannot reach a majority. See cluster.health"];
   }
-  const { leader, inSync = [], loading } = state.partitions[partition] ?? {};
+  const { leader, inSync = [], loading, displaced, storeGeneration } =
+    state.partitions[partition] ?? {};
   const members = inSync.flatMap(({ member }) => memberOf(state, member) ?? []);
   const down = members.filter(({ session }) => session === undefined).map(({ name }) => name);
+  const awaitsDirectory = displaced !== undefined ||
+    (leader !== undefined && storeGeneration === undefined &&
+      isOnStandInDirectory(state, partition));
+  if (awaitsDirectory) return ["noLeader", describeDisplaced(state)!];
   if (leader === undefined) return ["noLeader", `it has no leader. ${remedyFor(down)}`];
   const tooFew = tooFewReplicas(state, partition);
   if (tooFew !== undefined) return ["tooFewReplicas", tooFew];

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { isOnStandInDirectory } from "../../coordination/core/replicas/displaced.ts";
 import { TICK_MS } from "../core/leader.ts";
 import type { Database } from "../database/database.ts";
 import { type LeaderHost, PartitionLeader } from "./partition_leader.ts";
@@ -61,6 +62,14 @@ export class Leaders {
 
   /** Waits until everything in the partition's log is committed. `undefined`: that leadership has ended. */
   async settled(partition: number, epoch: number): Promise<PartitionLeader | undefined> {
+    const { context } = this.#host;
+    const mustWait = () =>
+      this.#host.epochOf(partition) === epoch && !this.#host.hasData(partition) &&
+      isOnStandInDirectory(context.state, partition);
+    if (mustWait()) {
+      await context.until(() => !mustWait(), "wait for a directory").catch(() => {});
+      if (mustWait()) return undefined;
+    }
     if (this.#host.epochOf(partition) !== epoch) return undefined;
     if (!this.#host.hasData(partition)) await this.#host.proposals.markStored(partition, epoch);
     if (this.#host.database !== undefined) await this.#host.database.loaded(partition);

@@ -1,5 +1,6 @@
 import type { Command, PartitionChange } from "../../coordination/core/commands.ts";
 import { hasFeature } from "../../coordination/core/features.ts";
+import { isOnStandInDirectory } from "../../coordination/core/replicas/displaced.ts";
 import { hasLastEstablishedReplica } from "../../coordination/core/replicas/probation.ts";
 import type { MemberContext } from "../../coordination/member_context.ts";
 import type { Assignment } from "../core/messages.ts";
@@ -98,7 +99,7 @@ export class Proposals {
 
   /** Once keys have reached many of a leader's partitions they will reach all, and one commit serves the rest. */
   #widened(epochs: readonly [number, number][]): readonly [number, number][] {
-    const { state: { partitions }, leaderships } = this.#context;
+    const { state, state: { partitions }, leaderships } = this.#context;
     const unstored: [number, number][] = [];
     let storedCount = epochs.length;
     partitions.forEach(({ storeGeneration }, partition) => {
@@ -107,7 +108,9 @@ export class Proposals {
       if (storeGeneration === undefined) unstored.push([partition, epoch]);
       else storedCount++;
     });
-    return storedCount < WIDEN_AT_PARTITIONS ? epochs : [...new Map([...unstored, ...epochs])];
+    if (storedCount < WIDEN_AT_PARTITIONS) return epochs;
+    const added = unstored.filter(([partition]) => !isOnStandInDirectory(state, partition));
+    return [...new Map([...added, ...epochs])];
   }
 
   #assign(key: string, change: PartitionChange): void {

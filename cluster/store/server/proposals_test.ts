@@ -33,4 +33,24 @@ describe("a leader's proposals", () => {
     await propose("yield", "c#1");
     assertEquals(changes, ["b", ["a", "c"], "c"]);
   });
+
+  it("begin no store on a member whose former directory is awaited, when they begin all others", async () => {
+    const on = (member) => [{ member, addedVersion: 1 }];
+    const partitions = [
+      { inSync: on("a~1") },
+      { inSync: on("a~1") },
+      { inSync: [...on("a~1"), ...on("b~2")] },
+      { inSync: [], displaced: on("b~1"), storeGeneration: 1 },
+      ...Array(32).fill({ inSync: on("a~1"), storeGeneration: 1 }),
+    ];
+    let begun;
+    const proposals = new Proposals({
+      state: { level: 8, partitions },
+      leaderships: { epochOf: () => 1 },
+      defer: (task) => queueMicrotask(task),
+      propose: ({ epochs }) => Promise.resolve(begun = epochs.map(([partition]) => partition)),
+    });
+    await proposals.markStored(0, 1);
+    assertEquals(begun, [0, 1]);
+  });
 });

@@ -6,6 +6,7 @@
  */
 import { Envelope } from "../wire/methods.ts";
 import { hasFeature } from "../../coordination/core/features.ts";
+import { isOnStandInDirectory } from "../../coordination/core/replicas/displaced.ts";
 import { type Callback, NoResponseError } from "../../../transport/rpc/method.ts";
 import { namespaceOf } from "../core/keys.ts";
 import type { ReplicaRequest, ReplicaResponse } from "../core/messages.ts";
@@ -25,6 +26,7 @@ import { survey, type Surveyed } from "../core/survey.ts";
 import { END_CURSOR } from "../table/table.ts";
 import type { PeerHandlers } from "../wire/peers.ts";
 import type { Follower } from "./follower.ts";
+import { FullDiskReads } from "./full_disk_reads.ts";
 import type { LeadersHost } from "./leaders.ts";
 import type { PartitionLeader } from "./partition_leader.ts";
 
@@ -60,12 +62,14 @@ export class Router {
   readonly #host: RouterHost;
   readonly #leaders: ReadonlyMap<number, PartitionLeader>;
   readonly #follower: Follower;
+  readonly #fullDiskReads: FullDiskReads;
   #isClosed = false;
 
   constructor(host: RouterHost, leaders: ReadonlyMap<number, PartitionLeader>, follower: Follower) {
     const { assignments } = this.#host = host;
     this.#leaders = leaders;
     this.#follower = follower;
+    this.#fullDiskReads = new FullDiskReads(host);
     this.handlers = {
       execute: (request, reply) => {
         const { partition, version } = request;
@@ -124,6 +128,10 @@ export class Router {
       );
     }
     const leader = this.#leaders.get(partition);
+    if (leader?.replica.isUncompared === true) {
+      const result = this.#fullDiskReads.serve(partition, leader, operation);
+      if (result !== undefined) return reply.resolve(result);
+    }
     if (leader !== undefined) {
       const isCall = operation.type === "call" || operation.type === "query";
       if (isCall && leader.core.executor.procedureOf(operation.key) === undefined) {
@@ -144,6 +152,9 @@ export class Router {
     }
     const result = this.#emptyResultOf(operation);
     if (result !== undefined) return reply.resolve(result);
+    if (isOnStandInDirectory(this.#host.assignments.state, partition)) {
+      return reply.resolve(REFUSED.notLeader);
+    }
     this.#host.proposals.markStored(partition, epoch).then(() => {
       if (this.#leaders.has(partition)) this.#execute(partition, operation, reply);
       else reply.resolve(REFUSED.notLeader);

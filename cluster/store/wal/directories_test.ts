@@ -3,8 +3,9 @@ import { assert, assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { describe, it } from "node:test";
 import { readWhole, writeAtomically } from "../../../kit/files/file_system.ts";
 import { Replicas } from "../server/replicas.ts";
-import { range } from "../_harness.ts";
-import { runtimeOf, withDisks } from "./_harness.ts";
+import { acquire } from "../../services/jobs/mod.ts";
+import { assertRefused, range } from "../_harness.ts";
+import { limitSpace, runtimeOf, withDisks } from "./_harness.ts";
 import { recover } from "./folder.ts";
 
 const KEYS = range(24).map((i) => `key${i}`);
@@ -84,6 +85,85 @@ describe("members that start with empty directories", () => {
       await world.advance(10_000);
       assertEquals([voter.health.status, calls], [disk ? "healthy" : "critical", []]);
     }
+  });
+
+  it("fail a restore at once, until remove() has given up each directory", async () => {
+    const { world, voter } = await mistaken();
+    const source = await beside("a");
+    const backup = await new Response(source.voter.backup()).blob();
+    const { clock } = runtimeOf(voter), startMs = clock.now();
+    await assertRefused(
+      voter.restore(backup.stream()),
+      "noLeader",
+      '"a", "b": run "ck-cluster remove',
+    );
+    assertEquals(clock.now(), startMs);
+    for (const name of "ab") await voter.remove(name);
+    await voter.restore(backup.stream());
+    await world.advance(1_000);
+    assertEquals(await read(voter), ["old"]);
+  });
+
+  it("fail a restore under new names, once the former members are down", async () => {
+    const { world, join, voter } = await beside("ab");
+    const backup = await new Response(voter.backup()).blob();
+    for (const name of "ab") world.crash(name);
+    void join("c");
+    await assertRefused(voter.restore(backup.stream()), "noLeader", 'directories of "a", "b"');
+  });
+
+  describe("take no first write to a partition", () => {
+    /** Only the partition of "old" has data. */
+    async function sparse() {
+      const { world, disks, join } = withDisks({ minReplicas: 1, replicas: 2 });
+      const [voter] = await Promise.all([..."xyz"].map((name) => join(name, { weight: 0 })));
+      for (const name of "ab") await join(name);
+      await world.advance(10_000);
+      await voter.store("s").set("old", 1);
+      const real = new Map(disks);
+      const restartWith = async (kept) => {
+        for (const name of "ab") {
+          world.crash(name);
+          if (kept.has(name)) disks.set(name, kept.get(name));
+          else disks.delete(name);
+        }
+        await Promise.all([..."ab"].map((name) => join(name)));
+        await world.advance(10_000);
+      };
+      await restartWith(new Map());
+      const key = KEYS.find((key) => voter.partition(key) !== voter.partition("old"));
+      return { world, voter, key, goBack: () => restartWith(real) };
+    }
+
+    it("so the real directories serve all keys without an operator", async () => {
+      const { world, voter, key, goBack } = await sparse();
+      assertEquals(await voter.store("s").get(key), undefined);
+      await assertRefused(
+        voter.store("s").set(key, 1),
+        "noLeader",
+        'former directories of "a", "b"',
+      );
+      const locked = acquire(voter, key);
+      await world.advance(1_000);
+      await goBack();
+      await (await locked).release();
+      await write(voter, "new");
+      await world.advance(1_000);
+      assertEquals([await voter.store("s").get("old"), voter.health.reasons], [1, []]);
+    });
+
+    it("until remove() has given up the last one", async () => {
+      const { world, voter, key } = await sparse();
+      let done = 0;
+      const calls = [voter.store("s").set(key, 1), acquire(voter, key)];
+      for (const call of calls) call.then(() => done++);
+      for (const name of "ab") {
+        await world.advance(3_000);
+        assertEquals(done, 0);
+        await voter.remove(name);
+      }
+      await Promise.all(calls);
+    });
   });
 
   it("serve again once remove() has given up each directory", async () => {
@@ -189,6 +269,30 @@ describe("a directory that is an older copy", () => {
     assertEquals(new Set(saved.map(([, ...values]) => values.join())), new Set(["new"]));
   });
 
+  it("says what it lacks while the copy that it must set aside does not fit", async () => {
+    const { world, disks, join, voter } = await beside("ab");
+    await world.advance(1_000);
+    const restore = disks.get("a").snapshot();
+    await write(voter, "new");
+    for (const name of "ab") world.crash(name);
+    restore();
+    await join("a");
+    await world.advance(70_000);
+    let [fits, attempts] = [false, 0];
+    limitSpace(disks.get("b"), (path) => path.startsWith("aside/") && !fits && ++attempts > 0);
+    const b = await join("b");
+    await world.advance(15_000);
+    for (const one of [b, voter]) {
+      const said = reasons(one).match(/b takes no writes until .* needs 1 MiB of free space/g);
+      assertEquals(said?.length, 1, reasons(one));
+    }
+    assertEquals([await disks.get("b").data.files.list("aside/data-1"), attempts], [[], 2]);
+    fits = true;
+    await world.advance(20_000);
+    assertEquals(voter.health.reasons.map((reason) => reason.slice(0, 15)), ["b has set aside"]);
+    assertEquals(await valuesIn(disks.get("b"), "aside/data-1"), [KEYS.length, "new"]);
+  });
+
   it("is not suspected after an ordinary eviction", async () => {
     const { world, join, voter } = await beside("ab");
     world.crash("b");
@@ -221,6 +325,20 @@ describe("a damaged data file", () => {
     assertEquals([await read(a), a.health.reasons], [["old"], []]);
     assertEquals(runtimeOf(a).persistence.replicas.all.size, 6);
     assert((await files.list("aside/damaged-data")).includes(name));
+  });
+
+  it("is named in health only while the disk is full", async () => {
+    const { world, disks, join, voter } = await damaged("ab");
+    await Promise.all([..."ba"].map((name) => join(name)));
+    await world.advance(10_000);
+    assertEquals(voter.health.reasons, []);
+    disks.get("a").data.failure = "ENOSPC";
+    await write(voter, "new");
+    await world.advance(10_000);
+    assertMatch(reasons(voter), /a keeps damaged files in aside\/damaged-data, and its disk/);
+    disks.get("a").data.failure = undefined;
+    await world.advance(10_000);
+    assertEquals(voter.health.reasons, []);
   });
 
   it("fails the start at once if it has the only replica", async () => {

@@ -54,6 +54,30 @@ export function displacedIds({ partitions }: State, name: string): readonly Memb
 }
 
 /**
+ * Whether a partition has an in-sync replica on a member whose former directory is awaited. It then
+ * takes no first write, which would be in a directory that the return of the former one replaces.
+ */
+export function isOnStandInDirectory({ partitions }: State, partition: number): boolean {
+  const { inSync } = partitions[partition]!;
+  return partitions.some(({ displaced }) =>
+    displaced?.some((former) =>
+      inSync.some(({ member }) => nameOf(member) === nameOf(former.member))
+    )
+  );
+}
+
+/** The sorted names of the members whose directories a partition without a live replica waits for. */
+export function awaitedDirectories(state: State): readonly string[] {
+  const ids = state.partitions.flatMap((record) => {
+    const holders = record.inSync.flatMap(({ member }) => memberOf(state, member) ?? []);
+    if (holders.some(({ session }) => session !== undefined)) return [];
+    const down = holders.filter((holder) => dependsOn(state, record, holder)).map(({ id }) => id);
+    return [...down, ...(record.displaced ?? []).map(({ member }) => member)];
+  });
+  return [...new Set(ids.map(nameOf))].sort();
+}
+
+/**
  * Whether a directory that a joining member lacks may record its name. The record of a departure does
  * not say whether that member had one, so it counts wherever directories are in use. Only the
  * name of a member that has left, as each without a directory does at a restart, is free for such a one.

@@ -1,0 +1,99 @@
+/**
+ * Keeps reads going when all members restart with full disks; see `core/read_comparison.ts`.
+ *
+ * @module
+ */
+import { hasFeature } from "../../coordination/core/features.ts";
+import { isLinkBroken, type MemberRecord } from "../../coordination/core/state.ts";
+import { listOf, number, record, text } from "../../../kit/pure/shapes.ts";
+import { jsonMethod, type Method } from "../../../transport/rpc/method.ts";
+import type { Mark } from "../core/change.ts";
+import { type Operation, REFUSED, type Result } from "../core/operation.ts";
+import { hasCommit, readCompared, reportTail, type TailReport } from "../core/read_comparison.ts";
+import type { LeaderHost, PartitionLeader } from "./partition_leader.ts";
+
+interface TailRequest {
+  readonly partition: number;
+  readonly generation: number;
+  readonly epoch: number;
+  readonly committed: Mark;
+}
+
+/** From protocol level 9. The response is `null` unless the replica is in sync in that epoch. */
+const READ_TAIL: Method<TailRequest, TailReport | null> = jsonMethod("store.tail", "data");
+const IS_MARK = /* @__PURE__ */ record({ position: number, epoch: number });
+const IS_REPORT = /* @__PURE__ */ record({
+  committed: IS_MARK,
+  keys: /* @__PURE__ */ listOf(text),
+});
+
+type Host = Pick<LeaderHost, "assignments" | "context" | "epochOf" | "expiryClock" | "replicas">;
+
+/** Serves the requests of uncompared leaders whose live followers all have failed disks. */
+export class FullDiskReads {
+  readonly #host: Host;
+  /** The keys in the followers' tails. A failed comparison is repeated for the next request. */
+  readonly #followerKeys = new WeakMap<PartitionLeader, ReadonlySet<string>>();
+  readonly #comparing = new WeakSet<PartitionLeader>();
+
+  constructor(host: Host) {
+    this.#host = host;
+    host.context.rpc.respond(READ_TAIL, (request) => this.#report(request));
+  }
+
+  /** The result of an operation on an uncompared leader; `undefined` if the usual comparison can end. */
+  serve(partition: number, leader: PartitionLeader, operation: Operation): Result | undefined {
+    const { context, epochOf, expiryClock } = this.#host;
+    const { core, replica, epoch } = leader;
+    if (core.isClosed || replica.epoch !== epoch || epochOf(partition) !== epoch) return undefined;
+    const followers = this.#liveFollowers(partition);
+    if (followers.length === 0 || followers.some(({ disk }) => disk !== "fails")) return undefined;
+    if (!hasFeature(context.state, "readComparison")) return undefined;
+    const keys = this.#followerKeys.get(leader);
+    if (keys === undefined) {
+      this.#compare(partition, leader, followers).catch(context.fail);
+      return REFUSED.diskFailed;
+    }
+    const expiryMs = expiryClock.isChecked ? expiryClock.wallMs : Number.MAX_VALUE;
+    return readCompared(core.tail, keys, operation, { expiryMs });
+  }
+
+  #liveFollowers(partition: number): readonly MemberRecord[] {
+    const { assignments, context: { local } } = this.#host;
+    const own = assignments.member(local.member);
+    return assignments.state.partitions[partition]!.inSync
+      .map(({ member }) => assignments.member(member)!)
+      .filter((peer) => peer !== own && peer.session !== undefined && !isLinkBroken(own, peer));
+  }
+
+  async #compare(
+    partition: number,
+    leader: PartitionLeader,
+    followers: readonly MemberRecord[],
+  ): Promise<void> {
+    if (this.#comparing.has(leader)) return;
+    this.#comparing.add(leader);
+    const { context: { rpc }, assignments: { generation } } = this.#host;
+    const { replica, replica: { log }, epoch } = leader;
+    const request = { partition, generation, epoch, committed: log.markAt(log.commitIndex) };
+    const reports = await Promise.all(
+      followers.map(({ addr }) => rpc.request(addr, READ_TAIL, request).catch(() => null)),
+    );
+    this.#comparing.delete(leader);
+    if (!reports.every((report) => IS_REPORT(report) && hasCommit(replica, report!.committed))) {
+      return;
+    }
+    this.#followerKeys.set(leader, new Set(reports.flatMap((report) => report!.keys)));
+  }
+
+  #report({ partition, generation, epoch, committed }: TailRequest): TailReport | null {
+    const { assignments, replicas } = this.#host;
+    const local = replicas.get(partition);
+    const isCurrent = assignments.isOwnGeneration(generation) &&
+      assignments.state.partitions[partition]?.leader?.epoch === epoch;
+    if (!isCurrent || local?.isInSync !== true || !IS_MARK(committed)) return null;
+    // An earlier leader must not add to the tail after the report.
+    local.replica.fence(epoch);
+    return reportTail(local.replica, committed);
+  }
+}
