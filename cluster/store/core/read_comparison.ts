@@ -13,6 +13,7 @@ import { type Now, pageOf } from "./evaluate.ts";
 import type { LogTail } from "./log_tail.ts";
 import { type Operation, REFUSED, type Result } from "./operation.ts";
 import type { Replica } from "./replica.ts";
+import { findFork, type LeaderHistory, sharedIndexOf } from "./timelines.ts";
 
 /** The keys of one response have at most this many characters. */
 export const MAX_TAIL_LENGTH: number = 1024 * 1024;
@@ -24,10 +25,18 @@ export interface TailReport {
   readonly keys: readonly string[];
 }
 
-/** A follower's report for a leader with that commit; `null` if it would be too large. */
-export function reportTail({ log }: Replica, leaderCommitted: Mark): TailReport | null {
-  const { position, epoch } = leaderCommitted;
-  const isShared = position > log.commitIndex && log.epochAt(position) === epoch;
+/** The log of the leader that asks. */
+export interface LeaderLog extends LeaderHistory {
+  readonly committed: Mark;
+}
+
+/** A follower's report; `null` if it has commits on another timeline, or the report would be too large. */
+export function reportTail({ log, timelines }: Replica, leader: LeaderLog): TailReport | null {
+  const { position, epoch } = leader.committed;
+  const sharedIndex = sharedIndexOf(findFork(timelines, leader));
+  if (sharedIndex < log.commitIndex) return null;
+  const isShared = position > log.commitIndex && position <= sharedIndex &&
+    log.epochAt(position) === epoch;
   const changes = log.after(isShared ? position : log.commitIndex, Infinity);
   const keys = [...new Set(changes.flatMap(({ writes }) => writes.map(([key]) => key)))];
   const length = keys.reduce((sum, key) => sum + key.length, 0);
@@ -35,7 +44,7 @@ export function reportTail({ log }: Replica, leaderCommitted: Mark): TailReport 
 }
 
 /** Whether a log has another's last commit. Epochs never fall, so that of the commit index bounds the trimmed ones. */
-export function hasCommit({ log }: Replica, { position, epoch }: Mark): boolean {
+export function containsCommit({ log }: Replica, { position, epoch }: Mark): boolean {
   const own = log.epochAt(position);
   if (own !== undefined) return own === epoch;
   return position < log.commitIndex && epoch <= log.epochAt(log.commitIndex)!;

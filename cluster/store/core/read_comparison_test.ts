@@ -5,7 +5,7 @@ import { Streams } from "../../../kit/pure/prng.ts";
 import { newReplica } from "./_harness.ts";
 import { LogTail } from "./log_tail.ts";
 import { operation } from "./operation.ts";
-import { hasCommit, MAX_TAIL_LENGTH, readCompared, reportTail } from "./read_comparison.ts";
+import { containsCommit, MAX_TAIL_LENGTH, readCompared, reportTail } from "./read_comparison.ts";
 
 /** Each change is its epoch, followed by a write. */
 function replicaOf(changes, commitIndex) {
@@ -16,12 +16,15 @@ function replicaOf(changes, commitIndex) {
   replica.commit(commitIndex);
   return replica;
 }
-const committedOf = ({ log }) => log.markAt(log.commitIndex);
+const leaderAt = (committed, timelines = []) => ({ epoch: 9, timelines, committed });
 
 /** The leader's result as a string, after a comparison with the follower. */
 function read(leader, follower, type, key, expiryMs = 0) {
-  const { committed, keys } = reportTail(follower, committedOf(leader));
-  if (!hasCommit(leader, committed)) return "behind";
+  const { committed, keys } = reportTail(
+    follower,
+    leaderAt(leader.log.markAt(leader.log.commitIndex)),
+  );
+  if (!containsCommit(leader, committed)) return "behind";
   const tail = new LogTail(leader, 9, 0);
   const result = readCompared(tail, new Set(keys), operation(type, `s\0${key}`), { expiryMs });
   return result.reason ?? result.entries?.map(([, text]) => text).sort().join() ?? result.text;
@@ -46,22 +49,35 @@ describe("a comparison for reads", () => {
   });
 
   it("leaves out of a follower's tail only the changes that the leader has committed", () => {
-    const keysFor = (epoch) => reportTail(replicaOf(LOG, 1), { position: 3, epoch }).keys.length;
+    const keysFor = (epoch) =>
+      reportTail(replicaOf(LOG, 1), leaderAt({ position: 3, epoch })).keys.length;
     assertEquals([keysFor(2), keysFor(3)], [1, 3]);
   });
 
   it("fails if the leader lacks a commit of the follower", () => {
     const leader = replicaOf(LOG, 3);
     const has = (...marks) =>
-      marks.map(([position, epoch]) => hasCommit(leader, { position, epoch }));
+      marks.map(([position, epoch]) => containsCommit(leader, { position, epoch }));
     assertEquals(has([4, 2], [4, 1], [5, 2], [2, 2]), [true, false, false, false]);
     leader.log.trim(0, 0, Infinity);
     assertEquals(has([2, 2], [2, 3], [5, 2]), [true, false, false]);
   });
 
+  it("takes equal marks on different timelines for different changes", () => {
+    const keysAfterFork = (position) => {
+      const timeline = { id: "t", parent: "", fork: { position, epoch: 1 }, version: 1 };
+      const leader = leaderAt({ position: 3, epoch: 2 }, [timeline]);
+      return reportTail(replicaOf(LOG, 2), leader)?.keys.length;
+    };
+    assertEquals([1, 2, 3].map(keysAfterFork), [undefined, 2, 1]);
+  });
+
   it("reports no tail that is too large", () => {
     const report = (length) =>
-      reportTail(replicaOf([[1, "k".repeat(length - 2), "1"]], 0), { position: 0, epoch: 0 });
+      reportTail(
+        replicaOf([[1, "k".repeat(length - 2), "1"]], 0),
+        leaderAt({ position: 0, epoch: 0 }),
+      );
     assertEquals([report(MAX_TAIL_LENGTH).keys.length, report(MAX_TAIL_LENGTH + 1)], [1, null]);
   });
 

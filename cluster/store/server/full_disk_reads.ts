@@ -7,16 +7,20 @@ import { hasFeature } from "../../coordination/core/features.ts";
 import { isLinkBroken, type MemberRecord } from "../../coordination/core/state.ts";
 import { listOf, number, record, text } from "../../../kit/pure/shapes.ts";
 import { jsonMethod, type Method } from "../../../transport/rpc/method.ts";
-import type { Mark } from "../core/change.ts";
 import { type Operation, REFUSED, type Result } from "../core/operation.ts";
-import { hasCommit, readCompared, reportTail, type TailReport } from "../core/read_comparison.ts";
+import {
+  containsCommit,
+  type LeaderLog,
+  readCompared,
+  reportTail,
+  type TailReport,
+} from "../core/read_comparison.ts";
+import { timelinesShape } from "../core/timelines.ts";
 import type { LeaderHost, PartitionLeader } from "./partition_leader.ts";
 
-interface TailRequest {
+interface TailRequest extends LeaderLog {
   readonly partition: number;
   readonly generation: number;
-  readonly epoch: number;
-  readonly committed: Mark;
 }
 
 /** From protocol level 9. The response is `null` unless the replica is in sync in that epoch. */
@@ -74,26 +78,36 @@ export class FullDiskReads {
     if (this.#comparing.has(leader)) return;
     this.#comparing.add(leader);
     const { context: { rpc }, assignments: { generation } } = this.#host;
-    const { replica, replica: { log }, epoch } = leader;
-    const request = { partition, generation, epoch, committed: log.markAt(log.commitIndex) };
+    const { replica, replica: { log, timelines }, epoch } = leader;
+    const request = {
+      partition,
+      generation,
+      epoch,
+      timelines,
+      committed: log.markAt(log.commitIndex),
+    };
     const reports = await Promise.all(
       followers.map(({ addr }) => rpc.request(addr, READ_TAIL, request).catch(() => null)),
     );
     this.#comparing.delete(leader);
-    if (!reports.every((report) => IS_REPORT(report) && hasCommit(replica, report!.committed))) {
+    if (
+      !reports.every((report) => IS_REPORT(report) && containsCommit(replica, report!.committed))
+    ) {
       return;
     }
     this.#followerKeys.set(leader, new Set(reports.flatMap((report) => report!.keys)));
   }
 
-  #report({ partition, generation, epoch, committed }: TailRequest): TailReport | null {
+  #report(request: TailRequest): TailReport | null {
+    const { partition, generation, epoch, timelines, committed } = request;
     const { assignments, replicas } = this.#host;
     const local = replicas.get(partition);
     const isCurrent = assignments.isOwnGeneration(generation) &&
       assignments.state.partitions[partition]?.leader?.epoch === epoch;
-    if (!isCurrent || local?.isInSync !== true || !IS_MARK(committed)) return null;
+    if (!isCurrent || local?.isInSync !== true) return null;
+    if (!IS_MARK(committed) || !timelinesShape(timelines)) return null;
     // An earlier leader must not add to the tail after the report.
     local.replica.fence(epoch);
-    return reportTail(local.replica, committed);
+    return reportTail(local.replica, request);
   }
 }

@@ -274,6 +274,7 @@ describe("a directory that is an older copy", () => {
     await world.advance(1_000);
     const restore = disks.get("a").snapshot();
     await write(voter, "new");
+    await world.advance(2_000);
     for (const name of "ab") world.crash(name);
     restore();
     await join("a");
