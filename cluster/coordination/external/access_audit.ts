@@ -40,6 +40,6 @@ export class AccessAudit {
     for (const text of found) if (!before.includes(text)) this.#logger.warn(text);
     if (found.length > 0 || before.length === 0) return;
     const { name } = this.#keyValue.service;
-    this.#logger.info(`${name} no longer grants this cluster's tables to a public role`);
+    this.#logger.warn(`${name} no longer grants this cluster's tables to a public role`);
   }
 }

@@ -9,7 +9,7 @@ function auditOf(...results) {
     const result = results.shift();
     return result instanceof Error ? Promise.reject(result) : Promise.resolve(result);
   };
-  const logger = { warn: (text) => log.push(text), info: () => log.push("ended") };
+  const logger = { warn: (text) => log.push(text) };
   return { audit: new AccessAudit({ service: { name: "X" }, exposures }, logger), log, results };
 }
 
@@ -22,7 +22,7 @@ describe("AccessAudit", () => {
       seen.push(audit.findings.join(""));
     }
     assertEquals(seen, ["", "a", "ab", "ab", "b", "", ""]);
-    assertEquals(log, ["a", "b", "ended"]);
+    assertEquals(log, ["a", "b", "X no longer grants this cluster's tables to a public role"]);
   });
 
   it("runs every minute, every 10 s after a finding, and never twice at once", async () => {
