@@ -7,7 +7,7 @@ import { describe, it } from "node:test";
 import { needs } from "../../tests/_needs.ts";
 import { listen } from "../../transport/server/listen.ts";
 import { Cluster } from "../cluster.ts";
-import { raft } from "../coordination/embedded.ts";
+import { gossip, raft } from "../coordination/embedded.ts";
 import { eventually, Program, thisRuntime } from "../../tests/support/program.ts";
 import { testTls } from "../http/_harness.ts";
 
@@ -78,6 +78,25 @@ describe("a member on a real machine", PROCESSES, () => {
         Cluster.join({
           listen: "127.0.0.1:0",
           seeds: [web.addr],
+          logger: { ...logger, warn },
+          signal: abort.signal,
+        }),
+      Error,
+      `${web.addr} answered 404, so it is probably a web server's port`,
+    );
+  });
+
+  it("gossip's failed rejoin calls a web server's port that too", async () => {
+    await using web = await listen({ hostname: "127.0.0.1", port: 0, fetch: new Hono().fetch });
+    const abort = new AbortController();
+    const warn = (line, fields) =>
+      line.startsWith("missing peers") && abort.abort(new Error(fields.error));
+    await assertRejects(
+      () =>
+        Cluster.join({
+          listen: "127.0.0.1:0",
+          seeds: [web.addr],
+          coordination: gossip(),
           logger: { ...logger, warn },
           signal: abort.signal,
         }),

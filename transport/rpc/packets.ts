@@ -20,10 +20,12 @@ interface PacketStream {
  * A transport for gossip among members. Only streams are authenticated with the cluster's secret, so packets travel in streams too.
  *
  * @param onDialError Called when a stream cannot be opened.
+ * @param reword Replaces the error with which `dial()` rejects.
  */
 export function withPackets(
   protocols: Protocols,
   onDialError: (error: unknown) => void,
+  reword: (error: unknown) => unknown,
 ): Transport {
   const streams = protocols.transport("gossip");
   const packets = protocols.transport("gossip-packets");
@@ -79,7 +81,7 @@ export function withPackets(
         return await streams.dial(to, options);
       } catch (error) {
         onDialError(error);
-        throw error;
+        throw reword(error);
       }
     },
     close,

@@ -74,7 +74,7 @@ export class GossipJoin {
         this.#rejections.record(error.address, error);
         const examined = this.#otherStrategies.examine(error.address, error);
         this.#examined = this.#examined.then(() => examined);
-      }),
+      }, (error) => this.#rejections.reworded(error)),
       ...(discovery !== undefined && { discovery: withPort(discovery, advertiseAddr!) }),
       minClusterSize,
       rejoinIntervalMs: REJOIN_MS,

@@ -21,10 +21,19 @@ export class Rejections {
   record(addr: string, error?: unknown): boolean {
     const before = this.#messages.get(addr);
     if (error instanceof UnreachableError && error.status !== undefined) {
-      this.#messages.set(addr, this.#hasOwnPort ? withPortFirst(error) : error.message);
+      this.#messages.set(addr, (this.reworded(error) as Error).message);
       trimOldest(this.#messages, MAX_ADDRESSES);
     } else this.#messages.delete(addr);
     return this.#messages.has(addr) && this.#messages.get(addr) !== before;
+  }
+
+  /** Returns a dial's error, with the wording of {@link messages} if it has an HTTP status. */
+  reworded(error: unknown): unknown {
+    if (!(error instanceof UnreachableError) || error.status === undefined) return error;
+    const { address, status } = error;
+    return this.#hasOwnPort
+      ? new UnreachableError(address, withPortFirst(error), { status })
+      : error;
   }
 
   /** The status code and its remedy, by address. */
