@@ -30,16 +30,26 @@ export interface AddressMonitorOptions {
   readonly fail: Faults["fail"];
   /** The addresses at which peers may be. */
   readonly peers: () => readonly string[];
+  /** Called in each round. Returns a new finding that has arrived by another way than a visit. */
+  readonly relayed: () => Finding | undefined;
   /** Called when {@link AddressMonitor.problem} has changed. */
   readonly changed: () => void;
 }
 
 /** The request that any process answers with its id. */
 const WHO = "who";
+/** Relayed findings count as those of one witness. */
+const RELAY = "";
 const DIAL_TIMEOUT_MS = 3_000;
 const WARN_INTERVAL_MS = 30_000;
 /** Further visitors get no finding, and come again. */
 const MAX_DIALS = 16;
+
+/** The meaning of a failed request to a process that is known to serve its protocol, with this member's secret. */
+export function findingOf(error: unknown): Finding {
+  if (isNotServed(error) || error instanceof SecretError) return "otherProcess";
+  return error instanceof UnreachableError && error.refused ? "refused" : "silent";
+}
 
 /** Checks this member's advertised address with its peers, and theirs for them. */
 export class AddressMonitor {
@@ -75,7 +85,9 @@ export class AddressMonitor {
   }
 
   async #round(): Promise<void> {
-    const { peers, clock, own } = this.#options;
+    const { peers, clock, own, relayed } = this.#options;
+    const finding = relayed();
+    if (finding !== undefined) this.#checks.reported(RELAY, finding, clock.now());
     const addrs = peers().filter((addr) => addr !== own.addr);
     this.#undelivered = new Map([...this.#undelivered].filter(([addr]) => addrs.includes(addr)));
     await Promise.all(
@@ -125,9 +137,7 @@ export class AddressMonitor {
       const responder = await this.#rpc.request(addr, WHO, { timeoutMs: DIAL_TIMEOUT_MS });
       return responder === processId ? "reached" : "otherProcess";
     } catch (error) {
-      // The claimant has just used this protocol, with a secret that this member accepts.
-      if (isNotServed(error) || error instanceof SecretError) return "otherProcess";
-      return error instanceof UnreachableError && error.refused ? "refused" : "silent";
+      return findingOf(error);
     } finally {
       this.#dials--;
     }

@@ -6,6 +6,7 @@
 import type { Clock } from "../../kit/clock.ts";
 import type { Faults } from "../../kit/faults.ts";
 import type { Logger } from "../../kit/logger.ts";
+import type { Finding } from "./core/health/address_checks.ts";
 import type { Durations } from "../../kit/pure/durations.ts";
 import type { Prng } from "../../kit/pure/prng.ts";
 import type { Protocols } from "../../transport/protocols/protocols.ts";
@@ -177,6 +178,11 @@ export interface Strategy {
   readonly candidates?: readonly Candidate[];
   /** The addresses through which this member looks for its cluster, beside its seeds. */
   readonly contacts?: readonly string[];
+  /**
+   * Reports through the external service that this member cannot reach the controller. On the
+   * controller it returns such a report once.
+   */
+  relayFinding?(): Finding | undefined;
   /** Queries discovery now, to update {@link candidates}. Never rejects. */
   refreshCandidates?(): Promise<void>;
   /** Latencies of calls to etcd or PostgreSQL, by operation. */

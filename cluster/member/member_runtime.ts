@@ -176,6 +176,7 @@ export class MemberRuntime implements DataContext, MemberEngine {
       logger,
       fail: faults.monitoring,
       peers: () => this.shutdown.hasBegun ? [] : addressPeers(this, options.seeds),
+      relayed: () => this.strategy.relayFinding?.(),
       changed: () => driver.checkHealth(),
     });
     this.leaderships = new Leaderships({

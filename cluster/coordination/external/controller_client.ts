@@ -23,6 +23,7 @@ export interface ExternalControllerClientOptions {
 export class ExternalControllerClient {
   readonly #options: ExternalControllerClientOptions;
   #reachedMs = -Infinity;
+  #respondedId: string | undefined;
   #failure: { readonly holder: Holder; readonly error: unknown } | undefined;
 
   constructor(options: ExternalControllerClientOptions) {
@@ -32,6 +33,11 @@ export class ExternalControllerClient {
   /** When a controller last answered anything. */
   get reachedMs(): number {
     return this.#reachedMs;
+  }
+
+  /** The id of the last term that has served a request of this process. */
+  get respondedId(): string | undefined {
+    return this.#respondedId;
   }
 
   /** Why the controller is unreachable, once a later heartbeat has shown that it is alive. */
@@ -54,6 +60,7 @@ export class ExternalControllerClient {
         : await rpc.request(holder.addr, sent, { timeoutMs }) as ControllerResponse;
       this.#reachedMs = clock.now();
       this.#failure = undefined;
+      if (response !== undefined) this.#respondedId = holder.id;
       if (request.type !== "renew" || request.urgent) this.#options.election.expectChange();
       return response;
     } catch (error) {

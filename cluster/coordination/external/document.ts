@@ -18,6 +18,8 @@ export interface Keys {
   readonly state: string;
   /** Prefix of the settings' keys. */
   readonly settings: string;
+  /** A newcomer's report that it cannot reach the controller. */
+  readonly unreached: string;
 }
 
 /** Escapes the name, so that a slash cannot reach another cluster's keys. */
@@ -28,6 +30,7 @@ export function keysOf(prefix: string, clusterName: string): Keys {
     controller: `${own}controller`,
     state: `${own}state`,
     settings: `${own}settings/`,
+    unreached: `${own}unreached`,
   };
 }
 

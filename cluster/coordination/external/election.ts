@@ -104,6 +104,11 @@ export class Election {
     return follows && clock.now() - this.#mirror.lastContactMs < leaseMs ? this.#holder : undefined;
   }
 
+  /** The last known value of a key. */
+  cached(key: string): Uint8Array | undefined {
+    return this.#mirror.entries.get(key);
+  }
+
   get obstacle(): Obstacle | undefined {
     return this.#obstacle;
   }

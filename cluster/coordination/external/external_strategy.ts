@@ -10,8 +10,9 @@ import { runStep } from "../../../kit/faults.ts";
 import { pause, pauseAtMost, within } from "../../../kit/scheduling/clock_waits.ts";
 import type { Durations } from "../../../kit/pure/durations.ts";
 import { Protocols } from "../../../transport/protocols/protocols.ts";
+import { findingOf } from "../address_monitor.ts";
 import { MESSAGES } from "../codec.ts";
-import { ADVERTISE_REMEDY } from "../core/health/address_checks.ts";
+import { ADVERTISE_REMEDY, type Finding } from "../core/health/address_checks.ts";
 import type { MemberId } from "../core/state.ts";
 import { ClusterError } from "../errors.ts";
 import type { MemberRequest, TermRequest } from "../controller/messages.ts";
@@ -28,6 +29,7 @@ import { LocalState } from "./local_state.ts";
 import { ExternalControllerClient } from "./controller_client.ts";
 import type { ExternalStrategyOptions } from "./strategy_options.ts";
 import type { PositionRequest, PositionResponse, SurveyRequest } from "./survey.ts";
+import { UnreachedReports } from "./unreached_reports.ts";
 import { type Problem, ProblemWarnings } from "./warnings.ts";
 import { TurnClock } from "../../../kit/scheduling/turn_clock.ts";
 import { SessionStrategy } from "../controller/session_strategy.ts";
@@ -56,6 +58,7 @@ export class ExternalStrategy extends SessionStrategy implements Strategy {
   protected readonly sessions: MemberSession;
   readonly #warnings: ProblemWarnings;
   readonly #audit: AccessAudit;
+  readonly #reports: UnreachedReports;
   #holder: string | undefined;
   #ledSinceMs = 0;
   #lastHealth = "";
@@ -103,6 +106,7 @@ export class ExternalStrategy extends SessionStrategy implements Strategy {
     this.sessions = new MemberSession({ ...options, turns, identity: localState, controller });
     this.#warnings = new ProblemWarnings(options.logger, service.name);
     this.#audit = new AccessAudit(options.keyValue, options.logger);
+    this.#reports = new UnreachedReports(options.keyValue, options.keys.unreached);
   }
 
   get member(): MemberId {
@@ -176,6 +180,21 @@ export class ExternalStrategy extends SessionStrategy implements Strategy {
       : "stored";
   }
 
+  relayFinding(): Finding | undefined {
+    const { keys, profile, fail } = this.#options;
+    const { holder, term } = this.#election, { error, respondedId } = this.#controller;
+    if (holder === undefined || this.#closing !== undefined) return undefined;
+    const value = this.#election.cached(keys.unreached);
+    if (holder.id === term?.key.holder.id) return this.#reports.receive(value, holder);
+    // A controller that has responded once has a working address.
+    if (holder.id === respondedId) return undefined;
+    const isShared = holder.addr === profile().addr;
+    if (isShared || error !== undefined) {
+      this.#reports.send(value, holder, isShared ? "otherProcess" : findingOf(error)).catch(fail);
+    }
+    return undefined;
+  }
+
   peerExited(_member: MemberId, session: number): void {
     this.sessions.reportExit(session).catch(this.#options.fail);
   }
@@ -193,6 +212,7 @@ export class ExternalStrategy extends SessionStrategy implements Strategy {
   abandon(): void {
     this.sessions.halt();
     this.#cancelTick();
+    this.#reports.close();
     this.#rpc.close();
     this.#election.close().catch(this.#options.fail);
   }
@@ -212,6 +232,7 @@ export class ExternalStrategy extends SessionStrategy implements Strategy {
     }
     this.sessions.close();
     this.#cancelTick();
+    this.#reports.close();
     await this.#election.close();
     this.#options.keyValue.close?.();
     this.#rpc.close();

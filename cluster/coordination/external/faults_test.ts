@@ -103,6 +103,19 @@ for (const { strategy, needs, start, optionsOf, pinned, drop, copy } of SERVICES
       assert(line.includes(`${options.advertiseAddr}, as the connection is refused`), line);
     });
 
+    for (const isShared of [false, true]) {
+      const cause = isShared ? "another process answers there" : "the connection is refused";
+      it(`a controller names its address if a newcomer finds that ${cause}`, async (members) => {
+        const options = await unreachable(), addr = options.advertiseAddr;
+        const a = await members.join("a", options);
+        // Behind a port mapping, the address that both advertise leads the newcomer to itself.
+        members.join("b", { partitions: 2, ...isShared && { listen: addr } });
+        const line = await members.logged(/^a: a peer does not reach this member.*CK_ADVERTISE/);
+        assert(line.includes(`${addr}, as ${cause}`), line);
+        assertEquals(a.health, { status: "degraded", ready: true, reasons: [line.slice(3)] });
+      });
+    }
+
     it("a running cluster refuses another secret without a connection, and a stopped one admits it", async (members) => {
       const a = await members.join("a", await unreachable("old"), { leaseMs: 10_000 });
       await a.setting("kept").set(1);

@@ -7,6 +7,7 @@
  *
  * @module
  */
+import { oneOf, optional, record, type Shape, text, tuple } from "../../../../kit/pure/shapes.ts";
 import { trimOldest } from "../../../../kit/pure/trim_oldest.ts";
 
 /** What to do about an advertised address that peers do not reach. */
@@ -113,13 +114,23 @@ function isRecent({ atMs }: Failure, nowMs: number): boolean {
   return nowMs - atMs < FINDING_TTL_MS;
 }
 
+/** Whether a received value is a {@link Finding}. */
+export const isFinding: Shape = /* @__PURE__ */ oneOf(
+  "reached",
+  "otherProcess",
+  "refused",
+  "silent",
+);
+
+const shortText: Shape = (value) => text(value) && (value as string).length <= MAX_TEXT_LENGTH;
+const isVisit = /* @__PURE__ */ record({
+  processId: shortText,
+  clusterName: shortText,
+  addr: shortText,
+  found: /* @__PURE__ */ optional(/* @__PURE__ */ tuple(shortText, isFinding)),
+});
+
 /** Validates a received visit. Returns `undefined` if it is malformed. */
 export function readVisit(value: unknown): Visit | undefined {
-  const { processId, clusterName, addr, found } = Object(value) as Record<keyof Visit, unknown>;
-  const isText = (text: unknown) => typeof text === "string" && text.length <= MAX_TEXT_LENGTH;
-  const isFinding = (one: unknown) =>
-    one === "reached" || (typeof one === "string" && Object.hasOwn(CAUSES, one));
-  const fits = [processId, clusterName, addr].every(isText) &&
-    (found === undefined || (Array.isArray(found) && isText(found[0]) && isFinding(found[1])));
-  return fits ? value as Visit : undefined;
+  return isVisit(value) ? value as Visit : undefined;
 }
