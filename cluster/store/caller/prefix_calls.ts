@@ -15,6 +15,7 @@ import {
   type ScanPosition,
   type Survey,
 } from "../core/operation.ts";
+import { PAGE_BYTES } from "../core/evaluate.ts";
 import { encodePartitions } from "../core/survey.ts";
 import { END_CURSOR } from "../table/table.ts";
 import { type LeaderGroup, leaderGroupsOf } from "./leader_groups.ts";
@@ -25,8 +26,19 @@ type Signal = AbortSignal | undefined;
 /** For each partition, the ends of the calls that must come first. */
 type EarlierCalls = ReadonlyMap<number, readonly Promise<void>[]>;
 
+/** The characters that the pages of one step of a listing should have in all. */
+const STEP_LENGTH = CONCURRENT_PARTITIONS * PAGE_BYTES;
+/** The size of the entries is unknown before the first step. */
+const FIRST_STEP_PAGES = 4;
+
+/** A position, of which a listing's first also has the expected length of the next pages. */
+type ListPosition = ScanPosition & { readonly pageLength?: number };
+
 /** Some entries with a prefix, and the positions from which the rest can be listed. */
-export type Listing = Omit<Survey, "type">;
+export interface Listing {
+  readonly entries: Survey["entries"];
+  readonly remaining: readonly ListPosition[];
+}
 
 function allEnded(ends: readonly Promise<void>[] = [], signal: Signal): Promise<unknown> {
   return signal ? abortable(Promise.all(ends), signal) : Promise.all(ends);
@@ -99,14 +111,23 @@ function surveyAll(context: RequestContext, prefix: string, signal: Signal): Ret
   return joined(context, groups.map((group) => sendSurvey(context, group, prefix, 0, signal)));
 }
 
-/** Lists one more page of some of the partitions that a listing has left. */
+/**
+ * Lists one more page of some of the partitions that a listing has left. A page can exceed
+ * `PAGE_BYTES` by whole entries, so fewer are fetched at once while they are large.
+ */
 export async function continueListing(
   context: RequestContext,
   prefix: string,
-  positions: readonly ScanPosition[],
+  positions: readonly ListPosition[],
   signal: Signal,
 ): Promise<Listing> {
-  const pages = positions.slice(0, CONCURRENT_PARTITIONS).map(
+  const expected = positions[0]?.pageLength;
+  const count = expected === undefined
+    ? FIRST_STEP_PAGES
+    : Math.ceil(STEP_LENGTH / Math.max(expected, PAGE_BYTES));
+  // The estimate falls slowly, since large entries leave many partitions empty.
+  let pageLength = (expected ?? 0) * 0.75;
+  const pages = positions.slice(0, count).map(
     async ({ partition, cursor: from }) => {
       const scan = operation("scan", prefix, null, from);
       const { entries, cursor } = await context.requests.run(
@@ -115,11 +136,14 @@ export async function continueListing(
         { signal },
         (page) => page as Page,
       );
+      const length = entries.reduce((sum, [, text]) => sum + text.length, 0);
+      pageLength = Math.max(pageLength, length);
       return { entries, remaining: cursor < END_CURSOR ? [{ partition, cursor }] : [] };
     },
   );
   const { entries, remaining } = await joined(context, pages);
-  return { entries, remaining: [...positions.slice(CONCURRENT_PARTITIONS), ...remaining] };
+  const [next, ...later] = [...positions.slice(count), ...remaining];
+  return { entries, remaining: next === undefined ? [] : [{ ...next, pageLength }, ...later] };
 }
 
 /** Yields the entries of a whole listing. No request is in flight while the consumer has some. */
