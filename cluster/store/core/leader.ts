@@ -251,10 +251,10 @@ export class Leader<Caller> {
 
   /** Begins a timeline if there is none, or the partition may have gone back in time since the last began. */
   #beginTimeline(nowMs: number): boolean {
-    const { timelines, isInherited } = this.#replica;
+    const { timelines, mayBeOutdated } = this.#replica;
     const timeline = this.replicator.nextTimeline;
     if (timeline === undefined) return false;
-    if (timelines.at(-1)?.version === timeline.version && !isInherited) return false;
+    if (timelines.at(-1)?.version === timeline.version && !mayBeOutdated) return false;
     this.tail.append([], nowMs, undefined, encodeTimeline(timeline));
     return true;
   }

@@ -52,8 +52,11 @@ export class Replica {
   timelines: readonly Timeline[] = [];
   /** The epoch whose leader's history it was last compared with. It is not persisted, as a disk may go back in time. */
   comparedEpoch: number = 0;
-  /** Whether it has passed to a new incarnation since its last timeline began, and so perhaps to a restored cluster state. */
-  isInherited: boolean = false;
+  /**
+   * Whether its member has been without a lease, or has become a new incarnation, since its last
+   * timeline began. A restored cluster state may list it as in sync, although it has missed writes.
+   */
+  mayBeOutdated: boolean = false;
   readonly log: ChangeLog;
   readonly entries: Entries;
   readonly deduplication: DeduplicationTable;
@@ -156,7 +159,7 @@ export class Replica {
     const timeline = change.writes.length === 0 ? timelineOf(change) : undefined;
     if (timeline !== undefined) {
       this.timelines = withTimeline(this.timelines, timeline);
-      this.isInherited = false;
+      this.mayBeOutdated = false;
     }
     const { readers } = this.#usage;
     if (readers !== undefined) { for (const write of change.writes) readers.invalidate(write[0]); }
@@ -235,7 +238,7 @@ export class Replica {
   /** Frees all data. The log continues after `from`. */
   clear(from: Mark = { position: 0, epoch: 0 }): void {
     this.#endQuiet();
-    this.isComplete = this.isUncompared = this.isInherited = false;
+    this.isComplete = this.isUncompared = this.mayBeOutdated = false;
     this.loadedEnd = undefined;
     this.#checkedEpoch = this.comparedEpoch = 0;
     this.#forgetHistoryFrom(0);

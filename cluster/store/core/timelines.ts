@@ -38,7 +38,7 @@ export interface LeaderHistory {
 export interface TimelineSource {
   /** The random id of the leader's process. */
   readonly processId: string;
-  /** The latest version at which the cluster state shows that the partition may have gone back in time. */
+  /** The version of the partition's latest recovery or loss, or 0. */
   readonly forkVersion: number;
 }
 

@@ -96,8 +96,7 @@ export class Assignments {
     const isEnabled = hasFeature(state, "timelines");
     if (timelines.length === 0 && !(isEnabled && this.#hasDisks)) return {};
     const { recoveryVersion = 0, lossVersion = 0 } = state.partitions[partition]!;
-    // A Raft group that restarts skips versions, and may have started from restored logs.
-    const forkVersion = Math.max(recoveryVersion, lossVersion, state.gaps?.at(-1)?.[1] ?? 0);
+    const forkVersion = Math.max(recoveryVersion, lossVersion);
     const { processId } = this.leaderOf(partition)!.session!;
     return { comparesHistories: isEnabled, timelineSource: { processId, forkVersion } };
   }

@@ -17,6 +17,8 @@ export class Comparisons {
   readonly #replicas: Replicas;
   readonly #assignments: Assignments;
   #blockedSinceMs: number | undefined;
+  /** `undefined` until the first lease. */
+  #hadLease: boolean | undefined;
 
   constructor(context: MemberContext, replicas: Replicas, assignments: Assignments) {
     this.#context = context;
@@ -49,6 +51,15 @@ export class Comparisons {
     return `${own.name} has restarted, and serves ${count} only after comparing its data with ${
       listed(names, " or ")
     }: start or repair each, or remove it to continue without its data`;
+  }
+
+  /** Marks all replicas when the lease lapses, and again when it returns. */
+  observeLease(): void {
+    const { holdsLease } = this.#context.local;
+    if (this.#hadLease === !holdsLease) {
+      for (const { replica } of this.#replicas.all.values()) replica.mayBeOutdated = true;
+    }
+    if (holdsLease || this.#hadLease) this.#hadLease = holdsLease;
   }
 
   /** Keeps a deposed leader from confirming a log that has lost its successor's epoch and writes. */

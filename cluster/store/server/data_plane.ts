@@ -261,6 +261,7 @@ export class DataPlane implements LeadersHost, RouterHost {
     this.expiryClock.update(state);
     this.#raiseLevel(levelOf(state));
     this.database?.update(state);
+    this.#comparisons.observeLease();
     for (let partition = 0; partition < state.partitions.length; partition++) {
       const record = state.partitions[partition]!;
       const hasChanged = record !== previous.partitions[partition] ||

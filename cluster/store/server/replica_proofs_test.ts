@@ -62,6 +62,52 @@ describe("the proof for deleting a replica", () => {
     it(`is ${reason ?? "missing"} after ${name}`, () => assertEquals(reasonOf(situation), reason));
   }
 
+  describe("with timelines", () => {
+    const A = { id: "A", parent: "", fork: { position: 0, epoch: 0 }, version: 0 };
+    const forkAt = (position) => ({
+      epoch: 30,
+      timelines: [A, { id: "B", parent: "A", fork: { position, epoch: 20 }, version: 0 }],
+    });
+    const flagged = {
+      ...NO_STATE,
+      partitions: [{ storeGeneration: 10, inSync: [], lossVersion: 21 }],
+      departed: [{ name: "a", incarnation: 1, reason: "evicted", uncompared: true }],
+    };
+
+    /** What the disk sees of a drop. The replica also has two writes that are not known to be committed. */
+    function dropped(history, timelines = [A]) {
+      const { replicas, local } = written(), steps = [];
+      Object.assign(local, { hasDiverged: true }).replica.timelines = timelines;
+      for (const position of [4, 5]) {
+        local.replica.put({ position, epoch: 20, timeMs: 0, writes: [["s\0k", "1"]] });
+      }
+      replicas.attach(
+        { add: ([type]) => steps.push(type) },
+        () => steps.push("copy"),
+        ({ changes }) => steps.push(changes.map(({ position }) => position)),
+      );
+      replicas.drop(0, (local) => judgeReplica(flagged, 0, local, undefined, history));
+      return steps;
+    }
+
+    it("depends on the fork alone", () => {
+      assertEquals([5, 4, 3, 2].map((position) => dropped(forkAt(position))), [
+        ["drop"],
+        [[5], "drop"],
+        [[4, 5], "drop"],
+        ["copy", "drop"],
+      ]);
+    });
+
+    it("is missing if the leader has none", () =>
+      assertEquals(dropped(undefined), ["copy", "drop"]));
+
+    it("also needs the earlier evidence for a replica that has none", () => {
+      const history = { epoch: 30, timelines: [{ ...A, fork: { position: 9, epoch: 25 } }] };
+      assertEquals(dropped(history, []), ["copy", "drop"]);
+    });
+  });
+
   it("is asserted", () => {
     for (
       const proof of [

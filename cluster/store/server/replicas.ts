@@ -183,7 +183,7 @@ export class Replicas implements JournalContent {
         const [, partition, id, recoveryVersion] = record;
         const local = this.all.get(partition)!;
         this.all.set(partition, { ...local, id, recoveryVersion });
-        Object.assign(local.replica, { isInherited: true, comparedEpoch: 0 });
+        Object.assign(local.replica, { mayBeOutdated: true, comparedEpoch: 0 });
         break;
       }
       case "drop":

@@ -1,5 +1,5 @@
 // @ts-nocheck: test code
-import { assert, assertEquals } from "@std/assert";
+import { assert, assertEquals, assertThrows } from "@std/assert";
 import fc from "fast-check";
 import { Buffer } from "node:buffer";
 import { describe, it } from "node:test";
@@ -43,6 +43,7 @@ const change = record("", {
 });
 const previous = record("", { position: nat, epoch: fc.nat(9) });
 const snapshot = fc.tuple(nat, nat);
+const timelines = list(record("", { id: text, parent: text, fork: previous, version: nat }));
 const replicaRequest = fc.oneof(
   record("append", {
     to: text,
@@ -211,6 +212,22 @@ describe("the store's wire format", () => {
     }]);
     bytes[13] = OPERATIONS.length << 2;
     assertEquals(decode(EXECUTE.request, bytes)[0].body, undefined);
+  });
+
+  it("carries timelines, with or without a loaded end, and refuses malformed ones", () => {
+    const { request: codec } = REPLICATE;
+    const comparison = fc.record({ loadedEnd: previous, timelines }, {
+      requiredKeys: ["timelines"],
+    });
+    const requests = envelope(replicaRequest.filter(({ type }) => type !== "chunk"));
+    const malformed = fc.constantFrom({}, [null], [{ id: "a", parent: "", fork: {}, version: 0 }]);
+    fc.assert(fc.property(requests, comparison, malformed, (one, more, timelines) => {
+      const sent = { ...one, body: { ...one.body, ...more } };
+      const [{ body }] = decode(codec, encode(codec, [sent]));
+      assertEquals(JSON.parse(JSON.stringify(body)), JSON.parse(JSON.stringify(sent.body)));
+      const bytes = encode(codec, [{ ...one, body: { ...one.body, timelines } }]);
+      assertThrows(() => decode(codec, bytes), Error, "the timelines are invalid");
+    }));
   });
 
   it("translates replication to protocol 1 and back", () => {

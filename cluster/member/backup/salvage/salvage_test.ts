@@ -11,6 +11,8 @@ import { versionAt } from "../../../coordination/core/versions.ts";
 import { groupOf } from "../../../store/core/keys.ts";
 import { BodyEncoder } from "../../../store/wal/batch_body.ts";
 import { encodeBatch, encodeHeader } from "../../../store/wal/batches.ts";
+import { writeTails } from "../../../store/wal/tails.ts";
+import { nodeFileSystem } from "../../../../kit/files/node_file_system.ts";
 import { needs } from "../../../../tests/_needs.ts";
 import { readBackup } from "../format.ts";
 import { SERVICES } from "../../../service_table.ts";
@@ -75,6 +77,27 @@ describe("salvage()", needs("read", "write"), () => {
     assertEquals((await run(["a", "b"], options)).values, values);
     assertEquals((await run(["b", "a"], options)).values, values);
   }
+
+  it("joins the writes of tails, and keeps them apart from whole replicas", async () => {
+    const tail = (folder, epoch, values) => {
+      const directory = join(root, folder);
+      const changes = Object.entries(values).map(([key, text], i) => (
+        { position: 7 + i, epoch, timeMs: 0, writes: [[`s\0${key}`, text]] }
+      ));
+      fs.mkdirSync(directory, { recursive: true });
+      const tails = [{ partition: 0, storedSince: 1, changes }];
+      return writeTails({ files: nodeFileSystem, directory }, "shop-1", tails);
+    };
+    await tail("a", 5, { x: "1", y: "1" });
+    await tail("b", 6, { y: "2", z: "2" });
+    await assertBothOrders({ x: "1", y: "2", z: "2" });
+    write("c/data/log-1", [CLUSTER, make(0), set(1, "w", "1")]);
+    for (const paths of [["a", "c"], ["c", "a"]]) {
+      await assertRejects(() => run(paths), Error, `${join(root, "a")} has only writes that`);
+    }
+    await tail("c/aside/tail-1", 5, { x: "1" });
+    assertEquals(await omittedSources(await sourcesAt(["c"])), [join(root, "c/aside/tail-1")]);
+  });
 
   for (const format of [1, 2]) {
     it(`takes the longest log with its uncommitted tail, in format ${format}`, async () => {

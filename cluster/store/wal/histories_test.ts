@@ -1,0 +1,137 @@
+// @ts-nocheck: test code
+import { assert, assertEquals } from "@std/assert";
+import { describe, it } from "node:test";
+import { range } from "../_harness.ts";
+import { Replicas } from "../server/replicas.ts";
+import { runtimeOf, withDisks } from "./_harness.ts";
+import { recover } from "./folder.ts";
+
+const KEYS = range(24).map((i) => `key${i}`);
+const write = (member, value) => Promise.all(KEYS.map((key) => member.store("s").set(key, value)));
+const read = (member) => Promise.all(KEYS.map((key) => member.store("s").get(key)));
+const all = (value) => KEYS.map(() => value);
+const dataAside = async ({ data }) =>
+  (await data.files.list("aside").catch(() => [])).filter((name) => !name.startsWith("raft-"));
+
+/** The entries of the store in a folder. */
+async function entriesIn({ data }, directory) {
+  const replicas = new Replicas();
+  await recover({ files: data.files, directory }, (record) => replicas.apply(record));
+  return [...replicas.all.values()].flatMap(({ replica: { entries } }) =>
+    entries.keys().filter((key) => key.startsWith("s\0")).map((key) => [
+      key,
+      JSON.parse(entries.peek(key).text),
+    ])
+  );
+}
+
+async function three(options) {
+  const setup = withDisks(options);
+  const members = await Promise.all([..."abc"].map((name) => setup.join(name)));
+  await setup.world.advance(10_000);
+  await write(members[0], "open");
+  await setup.world.advance(2_000);
+  return { ...setup, members };
+}
+
+describe("an intact member that meets two restored ones", () => {
+  for (const lateMs of [0, 90_000]) {
+    it(`sets its newer data aside, ${lateMs} ms after they have written`, async () => {
+      const { world, disks, join, members } = await three();
+      const restores = [..."ab"].map((name) => disks.get(name).snapshot());
+      await members[1].close();
+      await join("b");
+      await world.advance(10_000);
+      await write(members[0], "paid");
+      await world.advance(2_000);
+      for (const name of "abc") world.crash(name);
+      for (const restore of restores) restore();
+      const [a] = await Promise.all([join("a"), join("b")]);
+      // These take the positions of the lost writes, and more.
+      for (const _ of range(3)) await write(a, "forked");
+      await world.advance(lateMs);
+      await join("c");
+      await world.advance(20_000);
+      assertEquals([await read(a), a.health.status], [all("forked"), "degraded"]);
+      assertEquals(await dataAside(disks.get("c")), ["data-1"]);
+      const saved = await entriesIn(disks.get("c"), "aside/data-1");
+      assertEquals(saved.map(([, value]) => value), all("paid"));
+    });
+  }
+});
+
+describe("a replica that was cut off while its peers went back in time", () => {
+  it("begins a timeline, so that a later replica does not take its history for its own", async () => {
+    const { world, disks, join } = withDisks({ replicas: 2, minReplicas: 1, partitions: 1 });
+    const [x] = await Promise.all([..."xyz"].map((name) => join(name, { weight: 0 })));
+    await world.advance(5_000);
+    const members = { a: await join("a"), b: await join("b") };
+    await world.advance(10_000);
+    await write(x, "open");
+    await world.advance(2_000);
+    const [lost, paused] = members.a.isLeader(0) ? "ab" : "ba";
+    const restores = [..."xyz", lost].map((name) => disks.get(name).snapshot());
+    world.pause(paused, 120_000);
+    await join("c");
+    await world.advance(90_000);
+    await write(x, "paid");
+    await world.advance(2_000);
+    for (const name of [..."xyzc", lost]) world.crash(name);
+    for (const restore of restores) restore();
+    await world.advance(20_000);
+    const [restored] = await Promise.all([..."xyz"].map((name) => join(name, { weight: 0 })));
+    await world.advance(90_000);
+    assertEquals(await read(restored), all("open"));
+    await write(restored, "forked");
+    await join("c");
+    await world.advance(20_000);
+    const saved = await entriesIn(disks.get("c"), "aside/data-1");
+    assertEquals(saved.map(([, value]) => value), all("paid"));
+  });
+});
+
+describe("a member that starts after its eviction", () => {
+  for (const late of "abc") {
+    it(`sets nothing aside after a clean stop of all, if it is "${late}"`, async () => {
+      const { world, disks, join, members } = await three();
+      for (const one of members.toReversed()) await one.close(), await world.advance(1_000);
+      const starts = [..."abc".replace(late, "")].map((name) => join(name));
+      await world.advance(150_000);
+      const [last] = await Promise.all([join(late), ...starts]);
+      await world.advance(30_000);
+      assertEquals([await read(last), last.health.reasons], [all("open"), []]);
+      for (const disk of disks.values()) assertEquals(await dataAside(disk), []);
+    });
+  }
+});
+
+describe("timelines", () => {
+  const counts = (member) =>
+    new Set(
+      runtimeOf(member).persistence.replicas.all.values().map((one) =>
+        one.replica.timelines.length
+      ),
+    );
+
+  it("begin with the upgrade, and a rolling restart adds none", async () => {
+    const { world, join, members } = await three({ maxProtocol: 8 });
+    assertEquals(counts(members[0]), new Set([0]));
+    for (const [i, name] of [..."abcabc"].entries()) {
+      await members[i % 3].close();
+      members[i % 3] = await join(name, { maxProtocol: 9 });
+      await world.advance(10_000);
+    }
+    for (const one of members) assertEquals(counts(one), new Set([1]));
+    assertEquals(await read(members[0]), all("open"));
+  });
+
+  it("let a member that leaves empty its directory before it closes", async () => {
+    const { disks, members } = await three({ replicas: 2 });
+    assert((await entriesIn(disks.get("c"), "data")).length > 0);
+    await members[2].leave();
+    assertEquals([await entriesIn(disks.get("c"), "data"), await dataAside(disks.get("c"))], [
+      [],
+      [],
+    ]);
+  });
+});
