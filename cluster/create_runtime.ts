@@ -96,6 +96,7 @@ export function createRuntime(
         `${runtime.name} has set aside files that may hold writes which the cluster lacks, in ${folders}: see "Files that were set aside" in the runbook`,
         forMs,
       ),
+    judge: () => runtime.data,
     reportSpace: (forMs) => {
       const problem = persistence.spaceProblem(runtime.name);
       if (problem !== undefined) runtime.monitor.raise("space", problem, forMs);

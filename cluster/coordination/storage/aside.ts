@@ -3,7 +3,8 @@
  *
  * - `data-N` and `raft-N` have no proof, so only an operator deletes them.
  * - `tail-N` has writes that may never have been committed. It stays too, but health ignores it.
- * - `damaged-data` and `damaged-raft` have one, and the next damage replaces them.
+ * - `damaged-raft` has one, and the next damage replaces it.
+ * - `damaged-data`, `damaged-data-2` and so on stay, unless a full disk leads to their comparison.
  *
  * Each folder's `why.txt` is written last. A folder without it is unfinished, and is continued.
  *
@@ -21,6 +22,8 @@ type Fill = (folder: string) => Promise<void>;
 const WHY_FILE = "why.txt";
 const KEPT = /^(?:data|raft)-\d+$/;
 const TAIL = /^tail-\d+$/;
+const DAMAGED = /^damaged-(?:raft|data(?:-\d+)?)$/;
+const DAMAGED_DATA = /^damaged-data(?:-\d+)?$/;
 
 /** The files that one member has set aside. */
 export class Aside {
@@ -47,12 +50,13 @@ export class Aside {
   }
 
   /** The folders that hold damaged files. */
-  async damaged(): Promise<readonly string[]> {
-    const found: string[] = [];
-    for (const folder of ["data", "raft"].map((kind) => `${this.#path}/damaged-${kind}`)) {
-      if ((await namesIn(this.#files, folder)).length > 0) found.push(folder);
-    }
-    return found;
+  damaged(): Promise<readonly string[]> {
+    return this.#finished(DAMAGED);
+  }
+
+  /** Those of them that hold the store's files. */
+  damagedData(): Promise<readonly string[]> {
+    return this.#finished(DAMAGED_DATA);
   }
 
   /** Keeps files for which there is no proof. @returns Their folder. */
@@ -63,11 +67,29 @@ export class Aside {
     return await this.#fill(`${this.#path}/${kind}-${number}`, why, fill);
   }
 
-  /** Keeps damaged files in place of the previous ones. @returns Their folder. */
-  async keepDamaged(kind: AsideKind, why: string, proof: Proof, fill: Fill): Promise<string> {
-    const folder = `${this.#path}/damaged-${kind}`;
+  /** Keeps a damaged Raft log in place of the previous one. @returns Its folder. */
+  async keepDamagedRaft(why: string, proof: Proof, fill: Fill): Promise<string> {
+    const folder = `${this.#path}/damaged-raft`;
     await deleteDurable(proof, () => removeFiles(this.#files, folder));
     return await this.#fill(folder, why, fill);
+  }
+
+  /** Keeps damaged data files beside earlier ones, whose writes were never compared. @returns Their folder. */
+  async keepDamagedData(why: string, fill: Fill): Promise<string> {
+    const taken = await this.damagedData();
+    const first = `${this.#path}/damaged-data`;
+    let folder = first;
+    for (let number = 2; taken.includes(folder); number++) folder = `${first}-${number}`;
+    return await this.#fill(folder, why, fill);
+  }
+
+  /** Deletes the named files of a folder, the last first, and then its reason. */
+  delete(folder: string, names: readonly string[], proof: Proof): Promise<void> {
+    return deleteDurable(proof, async () => {
+      for (const name of [WHY_FILE, ...names].reverse()) {
+        await this.#files.remove(`${folder}/${name}`);
+      }
+    });
   }
 
   async #fill(folder: string, why: string, fill: Fill): Promise<string> {

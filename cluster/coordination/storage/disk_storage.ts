@@ -121,7 +121,7 @@ export class DiskStorage implements MemberStorage {
   async retireDamaged(identity: MemberIdentity, why: string, proof: Proof): Promise<string> {
     const path = `${this.#options.directory}/${this.#file!.log!.folder}`;
     await this.save(identity);
-    return await this.#aside.keepDamaged("raft", why, proof, (to) => this.#move(path, to));
+    return await this.#aside.keepDamagedRaft(why, proof, (to) => this.#move(path, to));
   }
 
   async fresh(identity: MemberIdentity, verdict: Proof | Doubt = UNKNOWN_LOG): Promise<RaftStores> {

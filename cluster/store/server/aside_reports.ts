@@ -15,27 +15,31 @@ export interface AsideReportsOptions {
   readonly reportSpace: (forMs: number) => void;
 }
 
+interface Sources extends AsideReportsOptions {
+  readonly journal: () => Journal | undefined;
+  /** Called at each check while the disk is full. */
+  readonly onFull: () => void;
+}
+
 /**
  * Names the folders that were set aside in health: those without proof until an operator has deleted
  * them, and those with damaged files while the disk takes no writes.
  */
 export class AsideReports {
   readonly #aside: Aside;
-  readonly #options: AsideReportsOptions;
-  readonly #journal: () => Journal | undefined;
+  readonly #options: Sources;
   #damaged: readonly string[] = [];
   #cancel: (() => void) | undefined;
   #isClosed = false;
 
-  constructor(aside: Aside, options: AsideReportsOptions, journal: () => Journal | undefined) {
+  constructor(aside: Aside, options: Sources) {
     this.#aside = aside;
     this.#options = options;
-    this.#journal = journal;
   }
 
   /** Cause and remedy, if the disk takes no writes, and `aside` takes or needs space on it. */
   spaceProblem(name: string): string | undefined {
-    const { hasFailed = false, unfitCopyBytes } = this.#journal() ?? {};
+    const { hasFailed = false, unfitCopyBytes } = this.#options.journal() ?? {};
     if (!hasFailed || this.#isClosed) return undefined;
     const folders = listed(this.#damaged, ", ");
     if (unfitCopyBytes !== undefined) {
@@ -50,14 +54,15 @@ export class AsideReports {
 
   /** Looks now, and again for as long as there is something to report. */
   check(): void {
-    const { clock, reportAside, reportSpace } = this.#options;
+    const { clock, reportAside, reportSpace, journal, onFull } = this.#options;
     const lists = [this.#aside.kept(), this.#aside.damaged()].map((list) => list.catch(() => []));
     void Promise.all(lists).then(([kept, damaged]) => {
-      const hasFailed = this.#journal()?.hasFailed === true;
+      const { hasFailed = false, isFull = false } = journal() ?? {};
       this.#damaged = damaged!;
       if (this.#isClosed || (kept!.length === 0 && !hasFailed)) return;
       if (kept!.length > 0) reportAside(listed(kept!, ", "), REPORT_MS);
       if (hasFailed) reportSpace(REPORT_MS);
+      if (isFull) onFull();
       this.#cancel?.();
       this.#cancel = clock.setTimer(CHECK_INTERVAL_MS, () => this.check());
     });

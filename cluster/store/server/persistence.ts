@@ -6,12 +6,13 @@ import {
   type Profile,
   type State,
 } from "../../coordination/core/state.ts";
-import type { Proof } from "../../coordination/core/deletion.ts";
+import { deleteDurable, type Proof } from "../../coordination/core/deletion.ts";
 import { Aside } from "../../coordination/storage/aside.ts";
 import type { Damage } from "../../coordination/storage/damage.ts";
 import { DamagedFileError, type Folder } from "../wal/folder.ts";
 import { moveJournal } from "../wal/journal_copy.ts";
 import { AsideReports, type AsideReportsOptions } from "./aside_reports.ts";
+import { DamagedFolders, type DamagedFoldersOptions } from "./damaged_folders.ts";
 import { Journal, type JournalOptions } from "../wal/journal.ts";
 import { Replicas } from "./replicas.ts";
 import { SavedTails } from "./saved_tails.ts";
@@ -25,7 +26,10 @@ const SIMULATED_LOG = { directory: "data", slackBytes: 1_024, aheadBytes: 1_024 
 
 /** Options of {@link Persistence}. */
 export interface PersistenceOptions
-  extends Pick<JournalOptions, "clock" | "defer" | "logger" | "fail">, AsideReportsOptions {
+  extends
+    Pick<JournalOptions, "clock" | "defer" | "logger" | "fail">,
+    AsideReportsOptions,
+    Pick<DamagedFoldersOptions, "judge"> {
   /** The member's directory; `undefined`: all data is in memory. */
   readonly dir: string | OpenDisk | undefined;
   /** Whether the application has partition data of its own that a restart loses. */
@@ -132,7 +136,12 @@ export class Persistence {
       ? await this.#lockFolder(`${dir}/data`)
       : { ...SIMULATED_LOG, files: dir(clock) };
     const aside = new Aside(folder.files, typeof dir === "string" ? `${dir}/aside` : "aside");
-    this.#asideReports = new AsideReports(aside, this.#options, () => this.replicas.journal);
+    const damaged = new DamagedFolders({ ...this.#options, aside, files: folder.files });
+    this.#asideReports = new AsideReports(aside, {
+      ...this.#options,
+      journal: () => this.replicas.journal,
+      onFull: () => void damaged.free(),
+    });
     try {
       await this.#replay(folder, aside);
     } catch (error) {
@@ -140,11 +149,9 @@ export class Persistence {
       this.replicas.reset();
       const { message } = error;
       const setAside = async (proof: Proof) => {
-        const path = await aside.keepDamaged(
-          "data",
-          message,
+        const path = await deleteDurable(
           proof,
-          (to) => moveJournal(folder, to),
+          () => aside.keepDamagedData(message, (to) => moveJournal(folder, to)),
         );
         await this.#replay(folder, aside);
         this.damage = undefined;

@@ -342,6 +342,68 @@ describe("a damaged data file", () => {
     assertEquals(voter.health.reasons, []);
   });
 
+  describe("on a disk that fills up", () => {
+    const flip = async (files, directory, name) => {
+      const bytes = await readWhole(files, `${directory}/${name}`);
+      bytes[14] ^= 1;
+      await writeAtomically(files, directory, { name, bytes });
+    };
+
+    /** Whether the folder is left once the disk of "a" has failed. `isMended`: its damage has passed. */
+    async function isKept(
+      { world, disks, join, voter, files, name },
+      isMended,
+      failure = "ENOSPC",
+    ) {
+      await Promise.all([..."ba"].map((name) => join(name)));
+      await world.advance(10_000);
+      if (isMended) await flip(files, "aside/damaged-data", name);
+      disks.get("a").data.failure = failure;
+      await voter.store("s").set("more", 1);
+      await world.advance(10_000);
+      const isLeft = (await files.list("aside/damaged-data")).length > 0;
+      assertEquals(reasons(voter).includes("damaged-data"), isLeft);
+      return isLeft;
+    }
+
+    it("is deleted only for space, and only if all of it is readable", async () => {
+      assertEquals(await isKept(await damaged("ab"), true), false);
+      assertEquals(await isKept(await damaged("ab"), false), true);
+      assertEquals(await isKept(await damaged("ab"), true, "EIO"), true);
+    });
+
+    for (const [kind, settleMs] of [["commits", 2_000], ["an uncommitted write", 0]]) {
+      it(`stays if it has ${kind} that the cluster lacks`, async () => {
+        const setup = await beside("ab");
+        const { world, disks, voter } = setup;
+        await world.advance(2_000);
+        const restore = disks.get("b").data.snapshot();
+        const key = KEYS.find((key) => voter.leader(key).name === "b");
+        await voter.store("s").set(key, "new");
+        await world.advance(settleMs);
+        for (const name of "ab") world.crash(name);
+        restore();
+        const { files } = disks.get("a").data;
+        const name = (await files.list("data")).find((name) => name.startsWith("log-"));
+        await flip(files, "data", name);
+        assertEquals(await isKept({ ...setup, files, name }, true), true);
+        assertEquals(await voter.store("s").get(key), "old");
+      });
+    }
+
+    it("is not replaced by the next damage", async () => {
+      const { world, join, files, name } = await damaged("ab");
+      await Promise.all([..."ba"].map((name) => join(name)));
+      await world.advance(10_000);
+      const first = await readWhole(files, `aside/damaged-data/${name}`);
+      world.crash("a");
+      await flip(files, "data", (await files.list("data")).find((name) => name.startsWith("log-")));
+      await join("a");
+      assertEquals(await readWhole(files, `aside/damaged-data/${name}`), first);
+      assert((await files.list("aside/damaged-data-2")).includes("why.txt"));
+    });
+  });
+
   it("fails the start at once if it has the only replica", async () => {
     const { join, voter } = await damaged("a");
     const { clock } = runtimeOf(voter), sinceMs = clock.now();

@@ -83,6 +83,8 @@ export class Journal {
   #pendingTicks = 0;
   /** Whether writes fail or hang. No record is dropped: they are retried twice a second. */
   hasFailed: boolean = false;
+  /** Whether they fail for lack of space. */
+  isFull: boolean = false;
   /** The size of the copy for {@link setAside}, while the disk has no room for it. */
   unfitCopyBytes: number | undefined;
 
@@ -139,7 +141,7 @@ export class Journal {
         done(await aside.keep("data", why, (to) => copyJournal(this.#options, to, progressed)));
         this.unfitCopyBytes = undefined;
       } catch (error) {
-        const isFull = errorCode(error) === "ENOSPC" || errorCode(error) === "EDQUOT";
+        const isFull = lacksSpace(error);
         unfit = isFull ? { error, untilMs: clock.now() + COPY_RETRY_MS } : undefined;
         this.unfitCopyBytes = isFull ? this.#bytes : undefined;
         throw error;
@@ -232,6 +234,7 @@ export class Journal {
         this.#acknowledge(batch);
       }
     } catch (error) {
+      this.isFull = lacksSpace(error);
       return this.#fail(
         "the disk accepts no writes, so this member acknowledges none: free space on it, and writes resume",
         { error },
@@ -240,7 +243,7 @@ export class Journal {
       this.#scheduleTick();
     }
     if (!this.hasFailed) return;
-    this.hasFailed = false;
+    this.hasFailed = this.isFull = false;
     logger.info("the disk accepts writes again", { directory });
     changed();
   }
@@ -312,4 +315,8 @@ export class Journal {
       });
     }
   }
+}
+
+function lacksSpace(error: unknown): boolean {
+  return errorCode(error) === "ENOSPC" || errorCode(error) === "EDQUOT";
 }
