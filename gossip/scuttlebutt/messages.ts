@@ -117,3 +117,5 @@ export const REJECT_CLUSTER = 1;
 export const REJECT_VERSION = 2;
 /** Too many joins at once. */
 export const REJECT_OVERLOADED = 4;
+/** The receiver of a leave has applied it, but is leaving too, and may not pass it on. */
+export const REJECT_LEAVING = 6;

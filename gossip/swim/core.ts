@@ -15,6 +15,7 @@ import { Tombstones } from "./members/tombstones.ts";
 import { ConflictReports } from "./members/conflicts.ts";
 import { Dissemination } from "./dissemination/dissemination.ts";
 import { Exchanges } from "./dissemination/exchanges.ts";
+import { LeaveConfirmation } from "./dissemination/leave_confirmation.ts";
 import { Neighbours } from "./dissemination/neighbours.ts";
 import { Reconciler } from "./dissemination/reconciler.ts";
 import { MemberEventTracker } from "./members/member_events.ts";
@@ -59,10 +60,12 @@ export class SwimCore implements GossipCore {
   readonly #sharedAddresses: SharedAddresses;
   readonly #exchanges: Exchanges;
   readonly #reconciler: Reconciler;
+  readonly #confirmation: LeaveConfirmation;
   /** State changes whose broadcast is in progress. */
   readonly #waiting = new Set<number>();
   readonly #leaving: number[] = [];
   #leaveTimer: Timer | undefined;
+  #isLeaveSpread = false;
   #left = false;
   #shownGeneration = -1;
   #started = false;
@@ -156,6 +159,10 @@ export class SwimCore implements GossipCore {
       codec: this.#streams,
       user: (message) => this.#user(message),
     });
+    this.#confirmation = new LeaveConfirmation({
+      ...shared,
+      pushPull: (to, ended) => this.#exchanges.pushPull(to, ended),
+    });
     alive.bootstrap();
     if (context.tags !== undefined) states.setTags(context.tags);
     this.#emitView();
@@ -230,6 +237,7 @@ export class SwimCore implements GossipCore {
     this.#states.restoreTags();
     if (this.#waiting.size > 0 || this.#leaving.length > 0) this.#endWaiting();
     this.#dissemination.arm();
+    if (this.#isLeaveSpread && !this.#left && this.#confirmation.isOver) this.#endLeave("done");
     this.#emitView();
     return turn.flush();
   }
@@ -343,12 +351,14 @@ export class SwimCore implements GossipCore {
     });
     this.#failures.dead(
       leaveOf(name, incarnation, announcedGeneration),
-      () => this.#endLeave("done"),
+      () => this.#isLeaveSpread = true,
     );
+    this.#confirmation.ask();
   }
 
   #endLeave(end: "done" | "timeout"): void {
     this.#left = true;
+    this.#confirmation.stop();
     this.#turn.timers.cancel(this.#leaveTimer);
     for (const operation of this.#leaving.splice(0)) {
       if (end === "done") this.#turn.emit({ type: "done", operation, count: 0 });

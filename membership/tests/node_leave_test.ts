@@ -33,6 +33,14 @@ describe("Node with scuttlebutt(): leave(), close() and stop()", () => {
     await w.end();
   });
 
+  it("leave() tells a node that stays, however many others are leaving too", async () => {
+    const w = world();
+    const [survivor, ...others] = await cluster(w, 8);
+    await w.during(Promise.all(others.map((node) => node.leave())));
+    assertEquals(names(survivor.peers), "a");
+    await w.end();
+  });
+
   it("leave() rejects when no peer was notified, but still leaves", async () => {
     const w = world();
     const [a, b] = await cluster(w, 2) as [Node, Node];

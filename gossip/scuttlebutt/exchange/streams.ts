@@ -1,7 +1,7 @@
 import type { Address } from "../../strategy.ts";
 import { parseAddress } from "../../swim/members/address.ts";
 import type { DigestEntry, StreamMessage } from "../messages.ts";
-import { REJECT_CLUSTER, REJECT_OVERLOADED } from "../messages.ts";
+import { REJECT_CLUSTER, REJECT_LEAVING, REJECT_OVERLOADED } from "../messages.ts";
 import { applyDelta, compare, countEntries, type Parts, prefixOf } from "../parts.ts";
 import type { ExchangeResult } from "../stats.ts";
 import { leaveOf, replyOf, requestOf } from "./stream_messages.ts";
@@ -17,7 +17,7 @@ const MAX_SYNCS = 2;
 
 /** The result of an outbound exchange. */
 export type StreamResult =
-  /** Node `id` responded. */
+  /** Node `id` responded. It is empty if the receiver of a leave is leaving too. */
   | { readonly type: "answered"; readonly id: string }
   /** The address belongs to the local node. */
   | { readonly type: "self" }
@@ -32,6 +32,7 @@ export type StreamResult =
 
 interface OutboundExchange {
   readonly to: Address;
+  readonly isLeave: boolean;
   readonly ended: (result: StreamResult) => void;
 }
 
@@ -70,7 +71,7 @@ export class Streams {
   ): void {
     const { turn, counts, settings: { streamTimeoutMs: timeoutMs } } = this.#parts;
     const exchange = ++this.#exchange;
-    this.#outbound.set(exchange, { to, ended });
+    this.#outbound.set(exchange, { to, isLeave: type === "leave", ended });
     const messages = type === "leave"
       ? leaveOf(this.#parts, exchange)
       : requestOf(this.#parts, type, exchange);
@@ -126,6 +127,7 @@ export class Streams {
     const { digest, more } = this.#apply(messages);
     if (first.type === "leave") {
       table.left(source.id, source.generation);
+      if (self.record.left) return this.#reject(exchange, REJECT_LEAVING, 0);
       const ack = { type: "leaveAck" as const, ...prefixOf(this.#parts, echoed) };
       return this.#reply(exchange, [ack]);
     }
@@ -147,7 +149,7 @@ export class Streams {
     const outbound = this.#outbound.get(exchange);
     if (outbound === undefined) return;
     this.#outbound.delete(exchange);
-    const { more, ...result } = this.#result(bytes, outbound.to);
+    const { more, ...result } = this.#result(bytes, outbound);
     this.#end(outbound, result);
     // The state exceeded one stream. Each sync makes progress, so this terminates.
     if (more) this.sync(outbound.to);
@@ -167,13 +169,17 @@ export class Streams {
     outbound.ended(result);
   }
 
-  #result(bytes: Uint8Array, to: Address): StreamResult & { readonly more?: boolean } {
+  #result(
+    bytes: Uint8Array,
+    { to, isLeave }: OutboundExchange,
+  ): StreamResult & { readonly more?: boolean } {
     const { self, turn } = this.#parts;
     const messages = this.#decode(bytes);
     if (typeof messages === "string") return failedBy(messages);
     const first = messages[0]!;
     if (first.type === "reject") {
       if (first.code === REJECT_OVERLOADED) return { type: "overloaded", retryMs: first.a };
+      if (first.code === REJECT_LEAVING && isLeave) return { type: "answered", id: "" };
       if (first.code === REJECT_CLUSTER) return this.#foreign(to);
       return { type: "failed", cause: "unreachable", reason: `rejected with code ${first.code}` };
     }

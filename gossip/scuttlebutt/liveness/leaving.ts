@@ -20,11 +20,13 @@ interface Call {
   readonly until: number;
   active: number;
   acked: number;
+  /** Whether a peer that is leaving too has responded. */
+  hasMetLeaving: boolean;
   attempted: number;
   reason: string;
 }
 
-/** Sends a leave message to three peers concurrently, and to another peer for each failure. */
+/** Sends a leave message to three peers concurrently, and to another peer for each that fails or is leaving too. */
 export class Leaving {
   readonly #parts: LeavingOptions;
   readonly #calls = new Set<Call>();
@@ -42,6 +44,7 @@ export class Leaving {
       until: turn.now + 2 * streamTimeoutMs,
       active: 0,
       acked: 0,
+      hasMetLeaving: false,
       attempted: 0,
       reason: "",
     };
@@ -60,10 +63,15 @@ export class Leaving {
     while (call.active + call.acked < TARGET_PEERS && call.candidates.length > 0) {
       call.active++;
       call.attempted++;
-      this.#parts.streams.begin("leave", call.candidates.pop()!.addr, (result) => {
+      const peer = call.candidates.pop()!;
+      this.#parts.streams.begin("leave", peer.addr, (result) => {
         call.active--;
-        if (result.type === "answered") call.acked++;
-        else if (result.type === "failed") call.reason = result.reason;
+        if (result.type === "failed") call.reason = result.reason;
+        else if (result.type === "answered") {
+          // Releases up to 0.8.0 acknowledge a leave during their own.
+          if (result.id === "" || peer.left) call.hasMetLeaving = true;
+          else call.acked++;
+        }
         if (this.#calls.has(call)) this.#advance(call);
       });
     }
@@ -74,7 +82,9 @@ export class Leaving {
     const { turn } = this.#parts;
     const { operation, acked: count, attempted } = call;
     this.#calls.delete(call);
-    if (count > 0 || attempted === 0) return turn.emit({ type: "done", operation, count });
+    // Of nodes that stop together, some have ended already.
+    const isLast = attempted === 0 || (call.hasMetLeaving && cause === "unreachable");
+    if (count > 0 || isLast) return turn.emit({ type: "done", operation, count });
     const error = `None of ${attempted} peers acknowledged the leave message: ${call.reason}`;
     turn.emit({ type: "failed", operation, cause, error, attempted });
   }

@@ -6,7 +6,7 @@ import { Join } from "./join.ts";
 import { ALIVE, isPeer, type Member } from "../members/member.ts";
 import type { MemberTable } from "../members/member_table.ts";
 import { entryOf, mergeNodes } from "./merge.ts";
-import type { Ping, PushPull, StreamMessage, User } from "../messages.ts";
+import type { Ping, PushNodeState, PushPull, StreamMessage, User } from "../messages.ts";
 import type { SwimSettings } from "../options.ts";
 import type { PeerStates } from "../members/peer_states.ts";
 import type { Self } from "../members/self.ts";
@@ -63,6 +63,7 @@ interface Outbound {
   readonly join: Join | undefined;
   readonly isDigest: boolean;
   readonly since: number;
+  ended?: (nodes: readonly PushNodeState[] | undefined) => void;
 }
 
 interface Accepted {
@@ -143,6 +144,11 @@ export class Exchanges {
     if (this.#isInProgress(this.#repair)) return false;
     this.#repair = this.#exchange(to, undefined);
     return true;
+  }
+
+  /** Starts a push/pull, also after {@link stop}. `ended` gets the entries of the response once they are merged. */
+  pushPull(to: Address, ended: NonNullable<Outbound["ended"]>): void {
+    this.#outbound.get(this.#exchange(to, undefined))!.ended = ended;
   }
 
   /** Handles a complete inbound request. */
@@ -234,7 +240,7 @@ export class Exchanges {
       this.#catchUpMs = settings.pushPullIntervalMs / 10 * (1 + turn.random());
       this.#advance(this.#catchUpMs);
     }
-    this.#ended(exchange, mismatch);
+    this.#ended(exchange, mismatch, message.nodes);
   }
 
   /** Handles the failure of an outbound exchange. */
@@ -326,10 +332,11 @@ export class Exchanges {
     return exchange;
   }
 
-  #ended(exchange: number, reason: string | undefined): void {
+  #ended(exchange: number, reason: string | undefined, nodes?: readonly PushNodeState[]): void {
     const outbound = this.#outbound.get(exchange);
     if (outbound === undefined) return;
     this.#outbound.delete(exchange);
+    outbound.ended?.(nodes);
     if (outbound.join === undefined) return;
     outbound.join.ended(outbound.to, reason);
     this.#dial(outbound.join);

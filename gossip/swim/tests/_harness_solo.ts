@@ -114,6 +114,14 @@ export class Solo {
     return [...effects, ...this.input({ type: "replied", exchange: 99, ok: true })];
   }
 
+  /** Fails all exchanges so far, and those that follow from that. */
+  refuseExchanges(): void {
+    for (let i = 0; i < this.of("exchange").length; i++) {
+      const { exchange } = this.of("exchange")[i];
+      this.input({ type: "exchangeFailed", exchange, reason: "refused" });
+    }
+  }
+
   /** The message of the only reply among effects. */
   reply(effects: readonly GossipEffect[]): StreamMessage {
     const replies = effects.filter((effect) => effect.type === "reply");

@@ -7,10 +7,63 @@ import { generationOf, generationTag } from "../members/generation.ts";
 import { alive, entry, Solo } from "./_harness_solo.ts";
 
 describe("SwimCore leaving", () => {
+  /** Answers the latest push/pull with the states of its receiver and of the leaving node. */
+  function respond(it, peerState, ownState) {
+    const { exchange, to } = it.of("exchange").at(-1);
+    const peer = it.state().nodes.find(({ addr }) => to.startsWith(`${addr.join(".")}:`));
+    const own = ownState === undefined ? [] : [{ ...it.record("me"), state: ownState }];
+    const nodes = [{ ...peer, state: peerState }, ...own];
+    const message = { type: "pushPull", join: false, nodes, userState: new Uint8Array() };
+    it.input({ type: "response", exchange, bytes: it.streams.seal(message, { label: false }) });
+  }
+
+  function leaving(peers) {
+    const it = solo(peers, { pushPullIntervalMs: 0 });
+    it.input({ type: "leave", operation: 1 });
+    return it;
+  }
+
+  it("waits for a peer that stays, until its response shows the leave", () => {
+    for (const ownState of [3, undefined]) {
+      const it = leaving(1);
+      it.run(1_500);
+      respond(it, 0, 0);
+      assertEquals([it.of("done"), it.of("exchange").length], [[], 2]);
+      respond(it, 0, ownState);
+      it.run(60_000);
+      assertEquals([it.of("done").length, it.of("exchange").length], [1, 2]);
+    }
+  });
+
+  it("takes no confirmation from a peer that is leaving too", () => {
+    const it = leaving(2);
+    respond(it, 3, 3);
+    it.run(4_999);
+    assertEquals([it.of("done"), it.of("exchange").length], [[], 2]);
+    respond(it, 0, 3);
+    assertEquals(it.of("done").length, 1);
+  });
+
+  it("asks more peers while one is silent, and fails if all are", () => {
+    const it = leaving(3);
+    it.run(5_000);
+    assertEquals(new Set(it.of("exchange").map(({ to }) => to)).size, 3);
+    assertEquals([it.of("exchange").length, it.of("failed")[0].cause], [3, "timeout"]);
+  });
+
+  it("does not wait for peers that have ended", () => {
+    const it = leaving(2);
+    it.refuseExchanges();
+    it.run(1_000);
+    assertEquals([it.of("done").length, it.of("exchange").length], [1, 6]);
+  });
+
   it("completes after broadcasting for a few rounds", () => {
     const it = solo(1);
     const begin = it.now;
     it.input({ type: "leave", operation: 5 });
+    respond(it, 0, 3);
+    assertEquals(it.of("done"), []);
     assertEquals([it.names, it.record("me")?.state], [["p1"], 3]);
     const broadcasts = messages(it.drain(), "dead");
     assertEquals(broadcasts, Array(4).fill(dead("me", 1, "me")));
@@ -73,6 +126,7 @@ describe("SwimCore leaving", () => {
   it("starts no more probes, exchanges or joins", () => {
     const it = solo(2);
     it.input({ type: "leave", operation: 1 });
+    respond(it, 0, 3);
     it.drain();
     assertEquals(it.run(200_000), []);
     it.input({ type: "join", operation: 2, addresses: ["10.0.1.1:8080"] });

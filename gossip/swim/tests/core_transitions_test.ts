@@ -106,6 +106,7 @@ describe("SwimCore refutations", () => {
     const it = solo(1);
     it.receive(suspect("me", 1));
     it.input({ type: "leave", operation: 1 });
+    it.refuseExchanges();
     assertEquals(it.core.stats.queuedBroadcasts, 1);
     const broadcasts = it.drain().map(({ message }) => message);
     assertEquals(broadcasts, Array(4).fill(dead("me", 2, "me")));
