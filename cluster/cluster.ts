@@ -35,6 +35,7 @@ import { startStep } from "./start/start_step.ts";
 import { type Setting, settingOf } from "./setting.ts";
 import { STORE_METHODS, storeOf } from "./store/store.ts";
 import type { Store, StoreOptions } from "./store/types.ts";
+import { announceClosing } from "./member/closing.ts";
 import { internalsOf } from "./member/internals.ts";
 import type { ClusterView, Member, Partition } from "./coordination/view.ts";
 import { LocalLifecycle } from "./local_lifecycle.ts";
@@ -364,12 +365,18 @@ export class Cluster extends TypedEventTarget<ClusterEventMap> implements AsyncD
    * @throws {TypeError} When `drain` is not a function. The member keeps running.
    */
   close(options: CloseOptions = {}): Promise<void> {
-    return this.#lifecycle.end(!backendOf(this.#lifecycle.options.coordination)!.durable, options);
+    return this.#end(!backendOf(this.#lifecycle.options.coordination)!.durable, options);
   }
 
   /** Moves all replicas to other members, leaves the cluster permanently, and closes. */
   leave(options: CloseOptions = {}): Promise<void> {
-    return this.#lifecycle.end(true, options);
+    return this.#end(true, options);
+  }
+
+  #end(permanent: boolean, options: CloseOptions): Promise<void> {
+    const ended = this.#lifecycle.end(permanent, options);
+    announceClosing(internalsOf(this, "close"));
+    return ended;
   }
 
   /** The same as `close()`. */

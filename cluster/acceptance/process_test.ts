@@ -42,6 +42,10 @@ describe("a member on a real machine", PROCESSES, () => {
     assertEquals(await signalled("emits", []), "ready ending saved SIGINT");
   });
 
+  it("tells the holder of a lock of the signal", async () => {
+    assertEquals(await signalled("locks", ["SIGTERM"]), "ready ending saved SIGTERM");
+  });
+
   it("a signal that the program sends again closes it, and ends the process", async () => {
     assertEquals(
       await Promise.all([

@@ -1,4 +1,3 @@
-import type { Held } from "../coordination/leaderships.ts";
 import type { ClusterView, Member, Partition } from "../coordination/view.ts";
 import type { Channel } from "../services/channels/api/types.ts";
 import type { QueueOptions } from "../services/queues/caller/types.ts";
@@ -6,7 +5,7 @@ import type { CallOptions } from "../../kit/calls.ts";
 import type { PartitionId } from "../coordination/placement/partition_id.ts";
 import type { RouteOptions } from "./call.ts";
 import type { ClientStore, ClientStoreOptions } from "./data/types.ts";
-import type { AcquiredLock } from "../services/jobs/lock_handle.ts";
+import type { AcquiredLock, HeldLock } from "../services/jobs/lock_handle.ts";
 import type { ClientExclusiveOptions } from "../services/jobs/client/types.ts";
 import type { ClientObjects } from "../services/objects/client/types.ts";
 import type { ClientQueue } from "../services/queues/client/types.ts";
@@ -175,13 +174,13 @@ export interface ClusterClient extends AsyncDisposable {
    */
   exclusive<R>(
     name: string,
-    work: (lock: Held) => R,
+    work: (lock: HeldLock) => R,
     options?: ClientExclusiveOptions & { readonly ifAvailable?: false | undefined },
   ): Promise<Awaited<R>>;
   /** With `ifAvailable: true`, resolves to `undefined` if another call holds or awaits the lock. */
   exclusive<R>(
     name: string,
-    work: (lock: Held) => R,
+    work: (lock: HeldLock) => R,
     options: ClientExclusiveOptions,
   ): Promise<Awaited<R> | undefined>;
   /**

@@ -1,6 +1,6 @@
+import type { HeldLock } from "../services/jobs/lock_handle.ts";
 import { assertSupportedRuntime } from "../../kit/runtime_version.ts";
 import { ClusterError } from "../coordination/errors.ts";
-import type { Held } from "../coordination/leaderships.ts";
 import { assertKnown } from "../../kit/pure/options.ts";
 import { listed } from "../../kit/pure/words.ts";
 import { StoppedError } from "../../kit/stopped_error.ts";
@@ -193,7 +193,7 @@ export function clientOf(
     objects: (kind) => dataFor("use objects").objects(kind),
     queue: (name, options) => dataFor("use a queue").queue(name, options),
     channel: (name) => dataFor("use a channel").channel(name),
-    exclusive: async <R>(name: string, work: (lock: Held) => R, options?: object) =>
+    exclusive: async <R>(name: string, work: (lock: HeldLock) => R, options?: object) =>
       await dataFor("take a lock").locks.exclusive(name, work, options) as Awaited<R>,
     acquire: async (name: string, options?: object) =>
       (await dataFor("take a lock").locks.acquire(name, options))!,

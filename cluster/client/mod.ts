@@ -9,7 +9,7 @@ export type { ClientOptions } from "./options.ts";
 export type { Encryption } from "../../kit/secrets.ts";
 export type { ClientStore, ClientStoreOptions } from "./data/types.ts";
 export { UNCHANGED, type UpdateInstruction, withTtl } from "../store/update_results.ts";
-export type { AcquiredLock } from "../services/jobs/lock_handle.ts";
+export type { AcquiredLock, HeldLock } from "../services/jobs/lock_handle.ts";
 export type { ClientExclusiveOptions } from "../services/jobs/client/types.ts";
 export type { ClientObjects } from "../services/objects/client/types.ts";
 export type { ClientQueue } from "../services/queues/client/types.ts";

@@ -9,6 +9,7 @@ import type { Closable } from "../member/cluster_access.ts";
 import { backendOf } from "../coordination/coordination.ts";
 import type { State } from "../coordination/core/state.ts";
 import type { MemberEngine } from "../member/runtime_context.ts";
+import { announceClosing } from "../member/closing.ts";
 import { internalsOf } from "../member/internals.ts";
 import { closeWithListeners } from "../member/shutdown/listener_drain.ts";
 import type { CloseOptions } from "../member/shutdown/request_drain.ts";
@@ -82,6 +83,7 @@ export function closeOnSignals(
   const onSignal = (signal: typeof SIGNALS[number]) => {
     const kind = program.receive(signal, first === undefined);
     if (first === undefined) {
+      announceClosing(internalsOf(cluster, "close"));
       if (mounted !== undefined && kind === "handled") return stop();
       const runtime = runtimeOf(cluster);
       const isCtrlC = signal === "SIGINT" && isatty(0);

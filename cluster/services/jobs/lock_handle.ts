@@ -15,8 +15,18 @@ export const ACTION = "take a lock";
 /** The options that members and clients have in common. */
 export type LockOptions = CallOptions & { readonly ifAvailable?: boolean | undefined };
 
+/** A lock that is held. Frozen. */
+export interface HeldLock extends Held {
+  /**
+   * Aborts when the holder should finish and release the lock: at a member's SIGTERM or SIGINT, or at
+   * `close()`. It has aborted already if the lock was granted after that. Only `signal` says whether
+   * the lock is lost.
+   */
+  readonly closing: AbortSignal;
+}
+
 /** A lock from `acquire()`. Its `signal` aborts when it is lost or released, and its disposal releases it. Frozen. */
-export interface AcquiredLock extends Held, AsyncDisposable {
+export interface AcquiredLock extends HeldLock, AsyncDisposable {
   /**
    * Frees the lock. Call it even if `signal` has aborted. It is idempotent, never rejects, and never
    * affects a later holder. A client waits up to 2 s for the leader's acknowledgement.
@@ -26,6 +36,8 @@ export interface AcquiredLock extends Held, AsyncDisposable {
 
 /** The origin of tickets. A member's ticket lasts as long as its session; a client's has a lease of its own. */
 export interface TicketSource<Options> {
+  /** Aborts when the member or client begins to close. */
+  readonly closing: AbortSignal;
   /** @throws {TypeError | RangeError} For an unknown option, or an invalid one that only this source has. */
   assertOptions(options: Options): void;
   /** Waits for the lock, and then for the pacer. With `ifAvailable`, resolves to `undefined` if the lock is taken. */
@@ -44,20 +56,26 @@ export interface GrantedTicket {
 /** The locks of one member or client. */
 export class LockHandle<Options extends LockOptions> {
   readonly #source: TicketSource<Options>;
+  /** Each held lock has its own, so that its listeners end with it. */
+  readonly #closings = new Set<AbortController>();
 
   constructor(source: TicketSource<Options>) {
-    this.#source = source;
+    const { closing } = this.#source = source;
+    closing.addEventListener("abort", () => {
+      for (const one of this.#closings) one.abort(closing.reason);
+    });
   }
 
   async exclusive<R>(
     name: string,
-    work: (lock: Held) => R,
+    work: (lock: HeldLock) => R,
     options?: Options,
   ): Promise<Awaited<R> | undefined> {
     assertFunction(ACTION, "work", work);
-    return await this.#withTicket(name, options, async ({ held, release }) => {
+    return await this.#withTicket(name, options, async (ticket) => {
+      const { lock, release } = this.#lockOf(ticket);
       try {
-        return await work(held);
+        return await work(Object.freeze(lock));
       } finally {
         await release();
       }
@@ -69,7 +87,40 @@ export class LockHandle<Options extends LockOptions> {
     if (options !== undefined && (typeof options !== "object" || options === null)) {
       throw new TypeError(misuse(ACTION, "'options' must be an object", shown(options)));
     }
-    return await this.#withTicket(name, options, acquiredLockOf);
+    return await this.#withTicket(name, options, (ticket) => {
+      const { lock, release } = this.#lockOf(ticket);
+      return acquiredLockOf(lock, release);
+    });
+  }
+
+  #lockOf(
+    ticket: GrantedTicket,
+  ): { readonly lock: HeldLock; readonly release: GrantedTicket["release"] } {
+    const { closing } = this.#source;
+    let controller: AbortController | undefined;
+    let isHeld = true;
+    const watch = (): AbortController => {
+      const one = new AbortController();
+      if (closing.aborted) one.abort(closing.reason);
+      else if (isHeld) this.#closings.add(one);
+      return one;
+    };
+    return {
+      lock: {
+        token: ticket.held.token,
+        get signal() {
+          return ticket.held.signal;
+        },
+        get closing() {
+          return (controller ??= watch()).signal;
+        },
+      },
+      release: () => {
+        isHeld = false;
+        if (controller !== undefined) this.#closings.delete(controller);
+        return ticket.release();
+      },
+    };
   }
 
   /** Calls `use` directly after the last check, as other user code could block beyond the lease in between. */
@@ -92,22 +143,15 @@ export class LockHandle<Options extends LockOptions> {
   }
 }
 
-function acquiredLockOf(ticket: GrantedTicket): AcquiredLock {
+function acquiredLockOf(lock: HeldLock, free: GrantedTicket["release"]): AcquiredLock {
   let released: PromiseWithResolvers<void> | undefined;
   const release = (): Promise<void> => {
     if (released === undefined) {
       // It is set first, since an abort listener may call this again.
       released = Promise.withResolvers();
-      released.resolve(ticket.release());
+      released.resolve(free());
     }
     return released.promise;
   };
-  return Object.freeze({
-    token: ticket.held.token,
-    get signal() {
-      return ticket.held.signal;
-    },
-    release,
-    [Symbol.asyncDispose]: release,
-  });
+  return Object.freeze(Object.assign(lock, { release, [Symbol.asyncDispose]: release }));
 }

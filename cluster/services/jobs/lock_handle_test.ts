@@ -11,8 +11,25 @@ function handleOf(isLost) {
     const token = ++lastToken;
     return { held: { token }, isLost: () => isLost(token), release: () => released.push(token) };
   };
-  return { released, locks: new LockHandle({ assertOptions() {}, take }) };
+  const member = new AbortController();
+  const locks = new LockHandle({ closing: member.signal, assertOptions() {}, take });
+  return { released, locks, member };
 }
+
+it("closing aborts for the locks that are held, and for those that are granted later", async () => {
+  const { locks, member } = handleOf(() => false);
+  const [held, unread, released] = await Promise.all([..."abc"].map((name) => locks.acquire(name)));
+  const signals = [
+    held.closing,
+    released.closing,
+    await locks.exclusive("d", (one) => one.closing),
+  ];
+  await released.release();
+  await locks.exclusive("e", ({ closing }) => (signals.push(closing), member.abort("SIGTERM")));
+  signals.push(unread.closing, (await locks.acquire("f")).closing);
+  assertEquals(signals.map(({ aborted }) => aborted), [true, false, false, true, true, true]);
+  assertEquals(held.closing.reason, "SIGTERM");
+});
 
 it("a lock that is lost on its way to the caller is taken again, and each ticket is released once", async () => {
   const { locks, released } = handleOf((token) => token % 2 === 1);

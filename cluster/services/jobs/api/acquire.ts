@@ -6,8 +6,8 @@ import { locksOf } from "./session_tickets.ts";
 
 /**
  * Takes the cluster-wide lock of this name, in the same queue as `exclusive`, and holds it until it is
- * released or this member loses its lease. It has no TTL and is not reentrant. `close()` waits for its
- * release for up to `drainTimeoutMs`, and then logs its name.
+ * released or this member loses its lease. It has no TTL and is not reentrant. `close()` aborts its
+ * `closing`, waits for its release for up to `drainTimeoutMs`, and then logs its name.
  *
  * @example Usage
  * ```ts

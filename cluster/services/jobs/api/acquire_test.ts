@@ -97,6 +97,19 @@ describe("acquire()", SLOW, () => {
     });
   }
 
+  it("has `closing`, which lets its holder release it at once when close() begins", async () => {
+    const members = await Members.of("ab", 1);
+    const [a, b] = members.all, { clock } = runtimeOf(b);
+    const lock = await members.finish(acquire(a, "x"));
+    let wasValid;
+    lock.closing.addEventListener("abort", () => (wasValid = !lock.signal.aborted, lock.release()));
+    const sinceMs = clock.now();
+    await members.finish((clients.of?.get(a) ?? a).close());
+    await members.finish(exclusive(b, "x", ({ closing }) => assert(!closing.aborted)));
+    assertEquals([wasValid, members.namesLogged(UNRELEASED)], [true, []]);
+    assertLessOrEqual(clock.now() - sinceMs, 5_000);
+  });
+
   it("stays valid during close(), which ends with its release", memberOnly("leases"), async () => {
     const members = await Members.of("a", 1);
     const [a] = members.all;

@@ -1,6 +1,6 @@
 import type { Cluster } from "../../../cluster.ts";
-import type { Held } from "../../../coordination/leaderships.ts";
 import type { CallOptions } from "../../../../kit/calls.ts";
+import type { HeldLock } from "../lock_handle.ts";
 import { locksOf } from "./session_tickets.ts";
 
 /** Options of {@link exclusive} and `acquire`. */
@@ -12,7 +12,7 @@ export interface ExclusiveOptions extends CallOptions {
 /**
  * Runs `work` under the cluster-wide lock of this name. Callers acquire it in arrival order. The lock ends when `work` does, or when this
  * member loses its lease: then `lock.signal` aborts and a warning is logged. It is not reentrant: a nested call waits forever,
- * with a warning after 5 s. `work` runs in the async context of the caller. `close()` waits for work in progress.
+ * with a warning after 5 s. `work` runs in the async context of the caller. `close()` aborts `lock.closing`, and waits for work in progress.
  *
  * @example Usage
  * ```ts
@@ -43,7 +43,7 @@ export interface ExclusiveOptions extends CallOptions {
 export function exclusive<R>(
   cluster: Cluster,
   name: string,
-  work: (lock: Held) => R,
+  work: (lock: HeldLock) => R,
   options?: CallOptions & { readonly ifAvailable?: false },
 ): Promise<Awaited<R>>;
 /**
@@ -68,13 +68,13 @@ export function exclusive<R>(
 export function exclusive<R>(
   cluster: Cluster,
   name: string,
-  work: (lock: Held) => R,
+  work: (lock: HeldLock) => R,
   options: ExclusiveOptions,
 ): Promise<Awaited<R> | undefined>;
 export async function exclusive<R>(
   cluster: Cluster,
   name: string,
-  work: (lock: Held) => R,
+  work: (lock: HeldLock) => R,
   options: ExclusiveOptions = {},
 ): Promise<Awaited<R> | undefined> {
   return await locksOf(cluster).exclusive(name, work, options);

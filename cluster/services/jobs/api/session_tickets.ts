@@ -1,4 +1,5 @@
 import type { Cluster } from "../../../cluster.ts";
+import { closingOf } from "../../../member/closing.ts";
 import type { Internals } from "../../../member/internals.ts";
 import { assertKnown } from "../../../../kit/pure/options.ts";
 import { JOB_CALLS } from "../engine/endpoint.ts";
@@ -14,10 +15,12 @@ export function locksOf(cluster: Cluster): LockHandle<LockOptions> {
 /** A member's tickets need no renewal, since they last as long as its session. */
 function sessionTickets(
   cluster: Cluster,
-  { running, waiting, early }: Internals,
+  internals: Internals,
 ): TicketSource<LockOptions> {
+  const { running, waiting, early } = internals;
   let lastId = 0;
   return {
+    closing: closingOf(internals),
     assertOptions: (options) => assertKnown(ACTION, options, ["signal", "ifAvailable"]),
     async take(name, options) {
       if (early.isHolding) return await early.hold(() => this.take(name, options), options);

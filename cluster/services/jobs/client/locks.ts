@@ -28,14 +28,18 @@ export class ClientLocks implements TicketSource<ClientExclusiveOptions> {
   readonly #session: number;
   readonly #calls = new Set<Call>();
   readonly #lastPlaced = new Map<string, Promise<unknown>>();
+  readonly #stopping = new AbortController();
   readonly #stopped = new AbortController();
   #lastId = 0;
-  #isStopping = false;
 
   constructor(environment: LockEnvironment) {
     this.#environment = environment;
     this.#session = MIN_CLIENT_SESSION + Math.floor(environment.random() * MIN_CLIENT_SESSION);
     setMaxListeners(0, this.#stopped.signal);
+  }
+
+  get closing(): AbortSignal {
+    return this.#stopping.signal;
   }
 
   assertOptions(options: ClientExclusiveOptions): void {
@@ -72,7 +76,7 @@ export class ClientLocks implements TicketSource<ClientExclusiveOptions> {
 
   /** Ends all calls. A lock is released only if its work ends soon. `undefined`: there is nothing to wait for. */
   stop(): Promise<void> | undefined {
-    this.#isStopping = true;
+    this.#stopping.abort(new StoppedError("continue"));
     if (this.#calls.size === 0) return void this.#stopped.abort();
     const released = [...this.#calls].map(({ lock, waiting, released }) => {
       waiting.abort(new StoppedError(ACTION));
@@ -94,7 +98,7 @@ export class ClientLocks implements TicketSource<ClientExclusiveOptions> {
   }
 
   #assertOpen(): void {
-    if (this.#isStopping) throw new StoppedError(ACTION);
+    if (this.closing.aborted) throw new StoppedError(ACTION);
     if (this.#calls.size < MAX_CALLS) return;
     throw new ClusterError(
       "overloaded",
