@@ -191,6 +191,7 @@ import "../cluster/store/caller/own_writes_test.ts";
 import "../cluster/store/caller/prefix_calls_test.ts";
 import "../cluster/store/caller/read_pacer_test.ts";
 import "../cluster/store/caller/unreplicated_writes_test.ts";
+import "../cluster/store/caller/window_test.ts";
 import "../cluster/store/core/change_log_test.ts";
 import "../cluster/store/core/change_test.ts";
 import "../cluster/store/core/database/database_test.ts";

@@ -23,6 +23,7 @@ class Channel {
   lastSequence: number = 0;
   bytes: number = 0;
   isInLine: boolean = false;
+  isInReserveLine: boolean = false;
 }
 
 /** Back-pressure: bounds the calls in flight. The others wait here, in order within their partition. */
@@ -30,6 +31,8 @@ export class SendWindow {
   readonly #channels = new Map<number, Channel>();
   /** Channels that wait for room take turns. */
   readonly #line = new Queue<Channel>();
+  /** Those of them with no call in flight. They get freed reserve first, or later calls would starve them. */
+  readonly #reserveLine = new Queue<Channel>();
   readonly #start: (call: Call) => void;
   readonly #released: Channel[] = [];
   #bytes = 0;
@@ -76,8 +79,14 @@ export class SendWindow {
     this.#released.push(changed);
     if (this.#isAdmitting) return;
     this.#isAdmitting = true;
-    while (this.#released.length > 0 || (this.#line.size > 0 && this.#bytes < MAX_BYTES)) {
+    for (;;) {
+      if (this.#reserveLine.size > 0 && this.#bytes < MAX_RESERVE_BYTES) {
+        const next = this.#reserveLine.shift();
+        next.isInReserveLine = false;
+        this.#released.push(next);
+      }
       const hasTurn = this.#released.length === 0;
+      if (hasTurn && (this.#line.size === 0 || this.#bytes >= MAX_BYTES)) break;
       const channel = this.#released.pop() ?? this.#line.shift();
       const { waiting } = channel;
       if (hasTurn) channel.isInLine = false;
@@ -86,6 +95,10 @@ export class SendWindow {
       const fitsReserve = this.#bytes < MAX_RESERVE_BYTES ||
         waiting.at(0)!.bytes <= SMALL_CALL_BYTES;
       if (hasTurn || (channel.bytes === 0 && fitsReserve)) this.#admit(channel, waiting.shift());
+      else if (channel.bytes === 0 && !channel.isInReserveLine) {
+        channel.isInReserveLine = true;
+        this.#reserveLine.push(channel);
+      }
       if (channel.isInLine || waiting.size === 0) continue;
       channel.isInLine = true;
       this.#line.push(channel);
