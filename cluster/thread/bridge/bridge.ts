@@ -35,7 +35,8 @@ export type Callable = (...args: unknown[]) => unknown;
 
 interface PendingCall {
   readonly outcome: PromiseWithResolvers<unknown>;
-  readonly args: readonly unknown[];
+  /** Kept only if one is a function, since the other side has its own copy of a large value. */
+  args: readonly unknown[] | undefined;
   bytes: number;
   signal: AbortSignal | undefined;
 }
@@ -87,7 +88,7 @@ export class Bridge {
     if (this.#refusal !== undefined) return Promise.reject(this.#refusal);
     const call: PendingCall = {
       outcome: Promise.withResolvers(),
-      args,
+      args: undefined,
       bytes: CALL_OVERHEAD_BYTES,
       signal: undefined,
     };
@@ -183,8 +184,10 @@ export class Bridge {
       let reference: Reference | undefined;
       if (typeof value === "string") {
         if (call !== undefined) call.bytes += value.length;
-      } else if (typeof value === "function") [value, reference] = [undefined, [index, "function"]];
-      else if (typeof value === "object" && value !== null) {
+      } else if (typeof value === "function") {
+        [value, reference] = [undefined, [index, "function"]];
+        if (call !== undefined) call.args = args;
+      } else if (typeof value === "object" && value !== null) {
         [value, reference] = this.#export(value, index, call);
       }
       if (reference !== undefined) ((batch[at] ??= []) as Reference[]).push(reference);
@@ -271,7 +274,7 @@ export class Bridge {
     try {
       const method = typeof target === "number"
         ? this.#methods[target]
-        : this.#pending.get(target[0])?.args[target[1]] as Callable | undefined;
+        : this.#pending.get(target[0])?.args?.[target[1]] as Callable | undefined;
       if (method === undefined) throw new StoppedError("call back");
       const result = method(...args);
       if (!(result instanceof Promise)) return this.#return(id, signal, result);

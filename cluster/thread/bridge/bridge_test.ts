@@ -1,11 +1,13 @@
 // @ts-nocheck: test code
 import { assert, assertEquals, assertRejects, assertStrictEquals } from "@std/assert";
 import { getEventListeners } from "node:events";
+import { setImmediate as nextTurn } from "node:timers/promises";
 import { describe, it } from "node:test";
 import { ClusterError } from "../../coordination/errors.ts";
 import { untilAborted } from "../../../kit/scheduling/clock_waits.ts";
 import { seeded } from "../../../kit/pure/_harness_seeded.ts";
 import { StoppedError } from "../../../kit/stopped_error.ts";
+import { collectGarbage } from "../../../tests/support/garbage.ts";
 import { Bridge } from "./bridge.ts";
 import { packBatch, unpackBatch } from "./packing.ts";
 import { methodOf, post, stubOf } from "./stubs.ts";
@@ -43,6 +45,18 @@ describe("Bridge", () => {
     const reason = stub.run({ token: 1, signal: lease.signal });
     lease.abort("lapsed");
     assertEquals(await reason, "lapsed");
+  });
+
+  it("keeps no value of a pending call that it has sent", async () => {
+    const { promise, resolve } = Promise.withResolvers();
+    const { stub } = connect({ write: () => promise });
+    const sent = new WeakRef({ text: "large" });
+    const written = stub.write(sent.deref());
+    // A conservative collector may still see the value on the stack at first.
+    for (let turn = 0; turn < 10 && sent.deref(); turn++) await nextTurn().then(collectGarbage);
+    assertEquals(sent.deref(), undefined);
+    resolve(1);
+    assertEquals(await written, 1);
   });
 
   it("keeps the order and arguments of any calls, and fails only those that cannot be cloned", async () => {
