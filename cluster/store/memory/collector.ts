@@ -11,7 +11,7 @@ import { IS_DENO, memoryLimitBytes } from "./default_budget.ts";
 
 const MIB = 1024 * 1024;
 /** From this size the garbage fits beside the data, and the heap may be too large for a forced pause. */
-const LARGE_CONTAINER_BYTES = 1024 * MIB;
+const LARGE_CONTAINER_BYTES = 2048 * MIB;
 /** Resident memory includes about 45 MiB of the runtime's files, so the true margin is larger. */
 const MARGIN_BYTES = 32 * MIB;
 /** A thread that has grown by less than this has too little garbage to be worth a pause. */

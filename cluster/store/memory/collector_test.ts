@@ -60,9 +60,29 @@ describe("the collector of a small container", () => {
     assertEquals([0, 15, 16, 31, 32, 2, 18].map(collectionsAt), [0, 0, 1, 1, 2, 2, 3]);
   });
 
-  it("does nothing in a container of 1 GiB, or without one", () => {
-    for (const limitMib of [1024, Infinity]) {
-      const { clock, samples } = start(limitMib, 2_000);
+  it("collects from 32 MiB below the limit, in containers below 2 GiB", () => {
+    for (const limitMib of [256, 1024, 2047]) {
+      const state = start(limitMib, limitMib - 100);
+      const collectionsAt = (garbageMib) => {
+        state.garbageMib = garbageMib;
+        state.clock.run(1_000);
+        return state.collections;
+      };
+      assertEquals([67, 68].map(collectionsAt), [0, 1]);
+    }
+  });
+
+  it("samples every millisecond while the thread grows by 1 MiB in each", () => {
+    const state = start(1024, 120);
+    for (; state.samples < 2; state.clock.run(1)) state.liveMib = 1;
+    state.samples = 0;
+    for (let ms = 0; ms < 50; ms++, state.clock.run(1)) state.liveMib++;
+    assertEquals(state.samples, 50);
+  });
+
+  it("does nothing in a container of 2 GiB, or without one", () => {
+    for (const limitMib of [2048, Infinity]) {
+      const { clock, samples } = start(limitMib, 3_000);
       assertEquals([clock.pending, samples], [0, 0]);
     }
   });
