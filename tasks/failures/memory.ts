@@ -1,9 +1,10 @@
 // deno-lint-ignore-file no-console
 /**
  * `deno task memory:failures [--runtime deno|bun|node] [--only plain|dir|thread|dir+thread] [--bytes N]
- * [--limit MIB]`: three members, each in a cgroup of the smallest documented size, get writes of 100 B
- * to 500 kB until the store is full. Then one restarts, and loads or receives all data again. The
- * kernel may kill none. Needs root on Linux.
+ * [--uploads N] [--limit MIB]`: three members, each in a cgroup of the smallest documented size, get
+ * writes of 100 B to 500 kB until the store is full, and one lists it and backs it up. Then one restarts, and loads or
+ * receives all data again. The kernel may kill none. In further trials the writes are concurrent HTTP
+ * uploads, and the cgroups are as much larger as the manual says. Needs root on Linux.
  * Exit codes: 0 success, 1 failure, 2 usage error.
  */
 import { assert, assertEquals } from "@std/assert";
@@ -25,6 +26,9 @@ const MODES = ["plain", "dir", "thread", "dir+thread"] as const;
 const VALUE_BYTES = [100, 10_000, 500_000];
 /** The minimums that the manual states. */
 const SMALLEST_MIB = 256, SMALLEST_THREADED_MIB = 320;
+/** The manual adds this multiple of a body's size for each concurrent upload. */
+const UPLOAD_FACTOR = 16;
+const UPLOADS = { valueBytes: 500_000, uploads: 64 };
 const TIMEOUT_MS = 600_000;
 const MEMBER = new URL("memory/member.ts", import.meta.url);
 
@@ -32,17 +36,40 @@ interface Trial {
   readonly name: RuntimeName;
   readonly mode: typeof MODES[number];
   readonly valueBytes: number;
+  /** The number of concurrent HTTP clients. With 0 the member makes the values itself. */
+  readonly uploads: number;
   readonly limitMib: number;
 }
 
+/** Uploads until the store is full. @returns The number of acknowledged writes. */
+async function upload(port: number, { valueBytes, uploads }: Trial): Promise<number> {
+  // One character beyond Latin-1 makes a string take two bytes for each of its characters.
+  const body = new TextEncoder().encode("€".padEnd(valueBytes - 2, crypto.randomUUID()));
+  let started = 0, acknowledged = 0;
+  await Promise.all(Array.from({ length: uploads }, async () => {
+    for (;; acknowledged++) {
+      const response = await fetch(`http://127.0.0.1:${port}/${started++}`, {
+        method: "PUT",
+        body,
+      });
+      const error = await response.text();
+      if (response.status === 507) return;
+      assert(response.ok, error);
+    }
+  }));
+  return acknowledged;
+}
+
 /** @returns Whether it passed. */
-async function runTrial({ name, mode, valueBytes, limitMib }: Trial): Promise<boolean> {
+async function runTrial(trial: Trial): Promise<boolean> {
+  const { name, mode, valueBytes, uploads, limitMib } = trial;
   await using stack = new AsyncDisposableStack();
   const flags = name === "deno" ? ["run", "-A", "--no-check"] : ["--conditions=source"];
   const command = [await runtime(name), ...flags, MEMBER];
   const root = mkdtempSync(`${tmpdir()}/ck-memory-`);
   stack.defer(() => rmSync(root, { recursive: true }));
-  const addrs = (await listenablePorts(3)).map((port) => `127.0.0.1:${port}`);
+  const [httpPort, ...ports] = await listenablePorts(4);
+  const addrs = ports.map((port) => `127.0.0.1:${port}`);
   const containers = addrs.map(() => stack.use(new Container(limitMib * MIB)));
   let peakBytes = 0;
   const sampler = setInterval(() => {
@@ -59,7 +86,8 @@ async function runTrial({ name, mode, valueBytes, limitMib }: Trial): Promise<bo
       thread: mode.includes("thread"),
     });
   };
-  const label = `${name}, ${mode}, ${valueBytes} B in ${limitMib} MiB`;
+  const load = uploads > 0 ? `${uploads} uploads of ` : "";
+  const label = `${name}, ${mode}, ${load}${valueBytes} B in ${limitMib} MiB`;
   const peaks: string[] = [];
   const endStep = (step: string): void => {
     peaks.push(`${step} ${Math.round(peakBytes / MIB)} MiB`);
@@ -67,12 +95,18 @@ async function runTrial({ name, mode, valueBytes, limitMib }: Trial): Promise<bo
   };
   try {
     await Promise.all(addrs.map((_, i) => start(i)));
-    const count = await members[0]!.call("fill", valueBytes, valueBytes < 1_000 ? 256 : 8);
+    const count = uploads > 0
+      ? await members[0]!.call("serve", httpPort!).then(() => upload(httpPort!, trial))
+      : await members[0]!.call("fill", valueBytes, valueBytes < 1_000 ? 256 : 8);
     endStep("writes");
+    assertEquals(await members[0]!.call("size", "list"), count);
+    endStep("list");
+    await members[0]!.call("backUp");
+    endStep("backup");
     await members[1]!.call("leave");
     await members[1]![Symbol.asyncDispose]();
     await start(1);
-    assertEquals(await members[1]!.call("size"), count);
+    assertEquals(await members[1]!.call("size", "entries"), count);
     endStep("restart");
     assert(members.every(({ running }) => running), "a member was killed");
     console.log(`${label}: full after ${count} writes; peaks: ${peaks.join(", ")}`);
@@ -87,11 +121,16 @@ async function runTrial({ name, mode, valueBytes, limitMib }: Trial): Promise<bo
 
 help(import.meta.url);
 const text = { type: "string" } as const;
-const options = { runtime: text, only: text, bytes: text, limit: text };
+const options = { runtime: text, only: text, bytes: text, uploads: text, limit: text };
 const flags = parseOrExit(ACTION, () => parseArgs({ options })).values;
 const names = flags.runtime ? [choice(ACTION, "runtime", flags.runtime, RUNTIMES)] : RUNTIMES;
 const modes = flags.only ? [choice(ACTION, "only", flags.only, MODES)] : MODES;
-const sizes = flags.bytes ? [integerFlag(ACTION, "bytes", flags.bytes, 1)] : VALUE_BYTES;
+const loads = flags.bytes || flags.uploads
+  ? [{
+    valueBytes: flags.bytes ? integerFlag(ACTION, "bytes", flags.bytes, 1) : UPLOADS.valueBytes,
+    uploads: flags.uploads ? integerFlag(ACTION, "uploads", flags.uploads, 1) : 0,
+  }]
+  : [...VALUE_BYTES.map((valueBytes) => ({ valueBytes, uploads: 0 })), UPLOADS];
 const limit = flags.limit ? integerFlag(ACTION, "limit", flags.limit, 1) : undefined;
 try {
   new Container(MIB)[Symbol.dispose]();
@@ -104,9 +143,10 @@ endProgramsAtExit();
 let passed = 0, failed = 0;
 for (const name of names) {
   for (const mode of modes) {
-    for (const valueBytes of sizes) {
-      const limitMib = limit ?? (mode.includes("thread") ? SMALLEST_THREADED_MIB : SMALLEST_MIB);
-      if (await runTrial({ name, mode, valueBytes, limitMib })) passed++;
+    for (const { valueBytes, uploads } of loads) {
+      const smallestMib = mode.includes("thread") ? SMALLEST_THREADED_MIB : SMALLEST_MIB;
+      const limitMib = limit ?? smallestMib + Math.ceil(uploads * UPLOAD_FACTOR * valueBytes / MIB);
+      if (await runTrial({ name, mode, valueBytes, uploads, limitMib })) passed++;
       else failed++;
     }
   }

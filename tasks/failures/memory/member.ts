@@ -1,6 +1,7 @@
 /** A member process of `deno task memory:failures`. @module */
 import { setTimeout as delay } from "node:timers/promises";
-import { Cluster, ClusterError, raft } from "../../../cluster/mod.ts";
+import { Hono } from "hono";
+import { Cluster, ClusterError, listen, raft } from "../../../mod.ts";
 import { serveCalls } from "../../../tests/support/remote.ts";
 
 /** The options that differ between trials. */
@@ -11,6 +12,8 @@ export interface Setup {
 
 let cluster: Cluster;
 const drafts = () => cluster.store<string>("drafts");
+
+const isFull = (error: unknown) => error instanceof ClusterError && error.reason === "full";
 
 export const member = {
   /** Resolves once this member has a replica of every partition, as have the other two. */
@@ -33,17 +36,26 @@ export const member = {
           await drafts().set(`draft ${started++}`, "".padEnd(valueBytes, crypto.randomUUID()));
         }
       } catch (error) {
-        if (!(error instanceof ClusterError && error.reason === "full")) throw error;
+        if (!isFull(error)) throw error;
       }
     }));
     return acknowledged;
   },
-  /** The number of entries in this member's replicas. */
-  async size() {
+  /** Serves a route that stores the body of a request, and responds with 507 once the store is full. */
+  async serve(port: number) {
+    const app = new Hono().put("/:key", async (c) => {
+      await drafts().set(c.req.param("key"), await c.req.text());
+      return c.body(null, 204);
+    }).onError((error, c) => c.text(`${error}`, isFull(error) ? 507 : 500));
+    await listen({ hostname: "127.0.0.1", port, fetch: app.fetch });
+  },
+  /** Counts the entries of this member's replicas, or with `list` those of their leaders. */
+  async size(method: "entries" | "list") {
     let count = 0;
-    for await (const _ of drafts().entries()) count++;
+    for await (const _ of drafts()[method]()) count++;
     return count;
   },
+  backUp: () => cluster.backup().pipeTo(new WritableStream()),
   leave: () => cluster.leave(),
 };
 
