@@ -41,23 +41,28 @@ interface Trial {
   readonly limitMib: number;
 }
 
-/** Uploads until the store is full. @returns The number of acknowledged writes. */
-async function upload(port: number, { valueBytes, uploads }: Trial): Promise<number> {
+/** The writes that were acknowledged, and those that timed out on a busy machine and may have been stored. */
+type Written = readonly [acknowledged: number, timedOut: number];
+
+/** Uploads until the store is full. */
+async function upload(port: number, { valueBytes, uploads }: Trial): Promise<Written> {
   // One character beyond Latin-1 makes a string take two bytes for each of its characters.
   const body = new TextEncoder().encode("€".padEnd(valueBytes - 2, crypto.randomUUID()));
-  let started = 0, acknowledged = 0;
+  let started = 0, acknowledged = 0, timedOut = 0;
   await Promise.all(Array.from({ length: uploads }, async () => {
-    for (;; acknowledged++) {
+    for (;;) {
       const response = await fetch(`http://127.0.0.1:${port}/${started++}`, {
         method: "PUT",
         body,
       });
-      const error = await response.text();
-      if (response.status === 507) return;
-      assert(response.ok, error);
+      const reason = await response.text();
+      if (reason === "full") return;
+      assert(response.ok || reason === "timeout", reason);
+      if (response.ok) acknowledged++;
+      else timedOut++;
     }
   }));
-  return acknowledged;
+  return [acknowledged, timedOut];
 }
 
 /** @returns Whether it passed. */
@@ -95,11 +100,15 @@ async function runTrial(trial: Trial): Promise<boolean> {
   };
   try {
     await Promise.all(addrs.map((_, i) => start(i)));
-    const count = uploads > 0
+    const [acknowledged, timedOut]: Written = uploads > 0
       ? await members[0]!.call("serve", httpPort!).then(() => upload(httpPort!, trial))
-      : await members[0]!.call("fill", valueBytes, valueBytes < 1_000 ? 256 : 8);
+      : [await members[0]!.call("fill", valueBytes, valueBytes < 1_000 ? 256 : 8), 0];
     endStep("writes");
-    assertEquals(await members[0]!.call("size", "list"), count);
+    const count = await members[0]!.call("size", "list");
+    assert(
+      count >= acknowledged && count <= acknowledged + timedOut,
+      `${count} of ${acknowledged} listed`,
+    );
     endStep("list");
     await members[0]!.call("backUp");
     endStep("backup");
@@ -109,7 +118,8 @@ async function runTrial(trial: Trial): Promise<boolean> {
     assertEquals(await members[1]!.call("size", "entries"), count);
     endStep("restart");
     assert(members.every(({ running }) => running), "a member was killed");
-    console.log(`${label}: full after ${count} writes; peaks: ${peaks.join(", ")}`);
+    const late = timedOut > 0 ? `, with ${timedOut} timeouts` : "";
+    console.log(`${label}: full after ${count} writes${late}; peaks: ${peaks.join(", ")}`);
     return true;
   } catch (error) {
     const exits = members.map(({ code }) => code ?? "running").join(", ");

@@ -13,7 +13,7 @@ export interface Setup {
 let cluster: Cluster;
 const drafts = () => cluster.store<string>("drafts");
 
-const isFull = (error: unknown) => error instanceof ClusterError && error.reason === "full";
+const reasonOf = (error: unknown) => error instanceof ClusterError ? error.reason : `${error}`;
 
 export const member = {
   /** Resolves once this member has a replica of every partition, as have the other two. */
@@ -36,17 +36,17 @@ export const member = {
           await drafts().set(`draft ${started++}`, "".padEnd(valueBytes, crypto.randomUUID()));
         }
       } catch (error) {
-        if (!isFull(error)) throw error;
+        if (reasonOf(error) !== "full") throw error;
       }
     }));
     return acknowledged;
   },
-  /** Serves a route that stores the body of a request, and responds with 507 once the store is full. */
+  /** Serves a route that stores the body of a request, or responds with the reason of its error. */
   async serve(port: number) {
     const app = new Hono().put("/:key", async (c) => {
       await drafts().set(c.req.param("key"), await c.req.text());
       return c.body(null, 204);
-    }).onError((error, c) => c.text(`${error}`, isFull(error) ? 507 : 500));
+    }).onError((error, c) => c.text(reasonOf(error), 500));
     await listen({ hostname: "127.0.0.1", port, fetch: app.fetch });
   },
   /** Counts the entries of this member's replicas, or with `list` those of their leaders. */
