@@ -113,7 +113,12 @@ export function causeOfStall({ state, local, monitor }: MemberContext, partition
   const awaitsDirectory = displaced !== undefined ||
     (leader !== undefined && storeGeneration === undefined &&
       isOnStandInDirectory(state, partition));
-  if (awaitsDirectory) return ["noLeader", describeDisplaced(state)!];
+  if (awaitsDirectory) {
+    return [
+      "noLeader",
+      describeDisplaced(state) ?? "a member runs without its directory. See cluster.health",
+    ];
+  }
   if (leader === undefined) return ["noLeader", `it has no leader. ${remedyFor(down)}`];
   const tooFew = tooFewReplicas(state, partition);
   if (tooFew !== undefined) return ["tooFewReplicas", tooFew];

@@ -3,6 +3,7 @@ import { assert, assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { describe, it } from "node:test";
 import { readWhole, writeAtomically } from "../../../kit/files/file_system.ts";
 import { Replicas } from "../server/replicas.ts";
+import { addrOf, Machines } from "../../acceptance/_harness.ts";
 import { acquire } from "../../services/jobs/mod.ts";
 import { assertRefused, range } from "../_harness.ts";
 import { limitSpace, runtimeOf, withDisks } from "./_harness.ts";
@@ -150,6 +151,30 @@ describe("members that start with empty directories", () => {
       await write(voter, "new");
       await world.advance(1_000);
       assertEquals([await voter.store("s").get("old"), voter.health.reasons], [1, []]);
+    });
+
+    it("also if they have no names, and so return as new members", async () => {
+      const seeds = [..."xyz"].map(addrOf);
+      const machines = new Machines({ seeds, disk: true, replicas: 1, minReplicas: 1 });
+      const [{ cluster }] = [..."xyz"].map((name) => machines.start(name, { weight: 0 }));
+      await machines.advance(5_000);
+      const { time } = machines, store = cluster.store("s");
+      const start = async (disk) => {
+        machines.start(disk, { on: "a", isUnnamed: true });
+        await machines.advance(10_000);
+      };
+      await start("r");
+      await time.during(store.set("old", 1));
+      const key = KEYS.find((key) => cluster.partition(key) !== cluster.partition("old"));
+      machines.kill("r");
+      await start("e");
+      await assertRefused(time.during(store.set(key, 1)), "noLeader", "without its directory");
+      machines.kill("e");
+      await start("r");
+      assertEquals(await time.during(store.get("old")), 1);
+      await machines.advance(60_000); // until the stand-in is evicted
+      await time.during(store.set(key, 2));
+      assertEquals(cluster.health.reasons, []);
     });
 
     it("until remove() has given up the last one", async () => {

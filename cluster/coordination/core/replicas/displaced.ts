@@ -8,6 +8,8 @@
 import { listed } from "../../../../kit/pure/words.ts";
 import { hasFeature } from "../features.ts";
 import {
+  type DisplacedReplica,
+  hasOnlyDurableReplica,
   incarnationOf,
   type MemberId,
   memberNamed,
@@ -18,6 +20,7 @@ import {
   type Profile,
   type State,
 } from "../state.ts";
+import { replacedDirectories } from "./recovery.ts";
 
 /** The first incarnation that used a member's directory. */
 export function originOf({ id, origin }: Pick<MemberRecord, "id" | "origin">): number {
@@ -57,13 +60,16 @@ export function displacedIds({ partitions }: State, name: string): readonly Memb
  * Whether a partition has an in-sync replica on a member whose former directory is awaited. It then
  * takes no first write, which would be in a directory that the return of the former one replaces.
  */
-export function isOnStandInDirectory({ partitions }: State, partition: number): boolean {
-  const { inSync } = partitions[partition]!;
-  return partitions.some(({ displaced }) =>
-    displaced?.some((former) =>
-      inSync.some(({ member }) => nameOf(member) === nameOf(former.member))
-    )
-  );
+export function isOnStandInDirectory(state: State, partition: number): boolean {
+  const ids = state.partitions[partition]!.inSync.map(({ member }) => member);
+  const isNamesake = (former: DisplacedReplica) =>
+    ids.some((id) => nameOf(id) === nameOf(former.member));
+  // A member without a name has taken a new one, so only its address shows whom it replaces.
+  const isReplaced = ({ id: former, addr }: MemberRecord) =>
+    ids.some((id) => id !== former && memberOf(state, id)?.addr === addr) &&
+    hasOnlyDurableReplica(state, former);
+  return state.partitions.some(({ displaced }) => displaced?.some(isNamesake)) ||
+    replacedDirectories(state).some(isReplaced);
 }
 
 /** The sorted names of the members whose directories a partition without a live replica waits for. */
