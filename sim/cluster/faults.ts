@@ -88,6 +88,7 @@ const FAULTS: readonly WeightedFault[] = [
   [2, (world, process, { name }) => {
     if (process.strategy === undefined || process.closing || !process.sim.awake) return;
     world.report(`removes ${name}, requested by ${process.name}`);
+    world.durability.removed(name);
     world.call(process, `remove(${name})`, (cluster) => cluster.remove(name));
   }],
   [3, (world, process) => loseDisk(world, process)],
@@ -120,6 +121,7 @@ function loseDisk(world: ClusterWorld, process: Process): void {
   if (voters.length < 3) return;
   if (!canElect(all.filter((one) => one !== process))) return;
   world.report(`loses the disk of ${process.name}`);
+  world.durability.harmed();
   world.kill(process);
   world.disks.delete(process.addr);
 }

@@ -43,6 +43,8 @@ export async function runCluster(
   let violation: string | undefined;
   try {
     await runPhases(world, faultsMs);
+    world.durability.checkNothingAside();
+    if (world.durability.violation !== undefined) throw new Error(world.durability.violation);
   } catch (error) {
     violation = error instanceof Error ? error.message : String(error);
     world.log(`VIOLATION ${violation}`);

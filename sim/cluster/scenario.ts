@@ -7,6 +7,7 @@ import type { State } from "../../cluster/coordination/core/state.ts";
 import type { ClusterOptions } from "../../cluster/options.ts";
 import type { Strategy, StrategyOptions } from "../../cluster/coordination/strategy.ts";
 import type { Prng, Streams } from "../../kit/pure/prng.ts";
+import type { SimDisk } from "../disk/disk.ts";
 import type { ClusterBug } from "../planted/cluster.ts";
 import type { Process } from "./process.ts";
 import type { ClusterWorld, Slot } from "./world.ts";
@@ -21,6 +22,8 @@ export interface Workload {
   thread?(sim: SimProcess, random: Prng): SimulatedHost["thread"];
   /** Gives a member's process a disk of the workload's own, in place of one of the world's. */
   disk?(slot: Slot, sim: SimProcess, random: Prng): SimulatedHost["openDisk"];
+  /** Those disks, by address. */
+  dataDisks?(): ReadonlyMap<string, SimDisk>;
   /** Whether a process runs a history of its own, to which the cluster's invariants do not apply. */
   isApart?(process: Process): boolean;
   /** Gives the members the leases of those that are mounted on Deno. */

@@ -5,8 +5,10 @@ import { SimProcess } from "../../cluster/coordination/memory/process.ts";
 import { VirtualTime } from "../../cluster/coordination/memory/virtual_time.ts";
 import { latestFailedAssertion } from "../../kit/pure/assert.ts";
 import { type Prng, Streams } from "../../kit/pure/prng.ts";
+import type { SimDisk } from "../disk/disk.ts";
 import { checkMajorityLost } from "./bootstraps.ts";
 import { Checker } from "./checker.ts";
+import { Durability } from "./durability/durability.ts";
 import type { PersistentStorage } from "./persistent_storage.ts";
 import { memberIn } from "./member.ts";
 import { generationOf, type Process } from "./process.ts";
@@ -29,6 +31,7 @@ export class ClusterWorld {
   readonly living: Map<string, Process> = new Map();
   /** Persistent storage by address; `undefined` without persistence. */
   readonly disks: Map<string, PersistentStorage> | undefined;
+  readonly durability: Durability = new Durability(this);
   readonly streams: Streams;
   readonly network: SimNetwork;
   readonly #log: ((atMs: number, text: string) => void) | undefined;
@@ -77,6 +80,7 @@ export class ClusterWorld {
     this.time.afterEach = () => {
       if (latestFailedAssertion() !== earlierFailure) throw latestFailedAssertion();
       if (this.caughtErrors.length > 0) throw this.caughtErrors[0];
+      if (this.durability.violation !== undefined) throw new Error(this.durability.violation);
       for (const workload of this.workloads) this.fail(workload.checkInvariants?.());
       this.#checker.check(this.time.nowMs, this.living.values());
     };
@@ -99,6 +103,7 @@ export class ClusterWorld {
 
   /** A member observed a state. */
   committed(process: Process, state: State): void {
+    this.durability.committed(state);
     if (state.cluster === this.givenUp || this.#isApart(process)) {
       process.state = state;
       return;
@@ -115,6 +120,7 @@ export class ClusterWorld {
   /** Records a `recover()`. That cluster may run beside its successor, to which the usual checks now apply. */
   giveUp(cluster: string): void {
     this.givenUp = cluster;
+    this.durability.harmed();
     this.#checker.recovered(cluster);
   }
 
@@ -135,7 +141,15 @@ export class ClusterWorld {
 
   /** Records a restore of one disk, or of all disks at `abandonedVersion`. */
   restored(abandonedVersion?: number): void {
+    this.durability.harmed();
     this.#checker.restored(abandonedVersion);
+  }
+
+  /** The disks with the members' data, by address. */
+  dataDisks(): ReadonlyMap<string, SimDisk> {
+    return this.workloads.find((one) => one.dataDisks)?.dataDisks?.() ?? new Map(
+      [...this.disks ?? []].flatMap(([addr, { data }]) => data.disk ? [[addr, data.disk]] : []),
+    );
   }
 
   /** Whether traffic can flow in one direction. */
@@ -329,6 +343,9 @@ export class ClusterWorld {
     };
     this.living.set(addr, process);
     this.#checker.follow(process);
+    if (this.disks !== undefined || this.workloads.some((one) => one.disk)) {
+      this.durability.attach(process);
+    }
     for (const workload of this.workloads) workload.attach?.(process, random);
     cluster.start().then(() => {
       this.log(`started ${name}`);

@@ -131,6 +131,7 @@ async function loseMajority(fleet: Fleet, old: readonly Slot[]): Promise<void> {
   fleet.create(lost.length);
   if (world.disks !== undefined) {
     await fleet.wait(10_000);
+    world.durability.harmed();
     world.call(survivor, "recover", (cluster) => cluster.recover());
   }
   await fleet.within(20_000, () => world.bootstraps > 1 ? undefined : "there is no re-bootstrap");

@@ -8,6 +8,7 @@ import type { Strategy, StrategyOptions } from "../../../cluster/coordination/st
 import type { FileSystem } from "../../../kit/files/file_system.ts";
 import type { ProcessTable } from "../../../kit/lock/process_table.ts";
 import type { Prng } from "../../../kit/pure/prng.ts";
+import type { SimDisk } from "../../disk/disk.ts";
 import { DatabaseModel } from "../database/model.ts";
 import { EtcdModel } from "../etcd_model.ts";
 import { type Process, TIMES } from "../process.ts";
@@ -47,6 +48,10 @@ export class Machines implements Workload {
 
   volumeOf({ name }: Pick<Slot, "name">): Volume {
     return this.#volumes.get(name)!;
+  }
+
+  dataDisks(): ReadonlyMap<string, SimDisk> {
+    return new Map(this.#world.slots.map((slot) => [slot.addr, this.volumeOf(slot).disk]));
   }
 
   options(): Partial<ClusterOptions> {

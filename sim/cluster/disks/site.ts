@@ -98,12 +98,13 @@ export class Site implements Workload {
     const due = ledger.due();
     const entries = checks.all[0]!.cluster.store<string>(STORE).list();
     const served = new Map(await Array.fromAsync(entries));
-    const volumes = world.slots.map((slot) => this.machines.volumeOf(slot));
-    const stored = await Promise.all(volumes.map(({ disk }) => storedValues(disk)));
-    const { violation, setAside } = ledger.audit(due, served, new Set(stored.flat()));
+    const stored = await storedValues([...world.dataDisks().values()]);
+    const { violation, setAside } = ledger.audit(due, served, stored);
     if (violation !== undefined) throw new Violation(violation);
     if (setAside > 0) world.count("only-in-files", setAside);
+    world.durability.checkNothingAside();
     await this.#deleteSetAside();
+    world.durability.repaired();
   }
 
   /** A member may still be setting a copy aside when the cluster has settled, so this may take two rounds. */
@@ -116,6 +117,7 @@ export class Site implements Workload {
         for (const kind of new Set(paths.map((path) => path.split(/[/-]/)[2]))) {
           world.report(`aside-${kind} is deleted`);
         }
+        world.durability.giveUpAside(volume.disk);
         for (const path of paths) volume.disk.lose(path);
       }
     };

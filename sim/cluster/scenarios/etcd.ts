@@ -105,6 +105,7 @@ class EtcdFaults implements Workload {
     const backup = world.chance(0.3) ? 0 : world.int(model.revision);
     for (const key of ENTRIES) await cluster.store("kept").set(key, key);
     await cluster.setting("kept").set(true);
+    world.durability.harmed();
     if (world.chance(0.2)) {
       world.report("etcd-deleted");
       model.write(

@@ -11,6 +11,11 @@ export class DataDisk {
   /** The code with which writes (`ENOSPC`) or syncs (`EIO`) fail now. */
   failure: "ENOSPC" | "EIO" | undefined;
 
+  /** `undefined` while it is empty. */
+  get disk(): SimDisk | undefined {
+    return this.#disk;
+  }
+
   /** The files as they are now, without latency. A process must have opened them before. */
   get files(): FileSystem {
     return filesOn(this.#disk!);

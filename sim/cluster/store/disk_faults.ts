@@ -53,6 +53,7 @@ export class DiskFaults implements Workload {
     }
     if (draw < 0.45) {
       world.report(`empties the data of ${process.name}`);
+      world.durability.harmed();
       world.kill(process);
       data.empty();
     } else if (draw < 0.6) {

@@ -133,6 +133,7 @@ export class LocalReadChecks implements Workload {
     await this.#increment(leader, 0);
     await sleep(leader, leaseMs / 2);
     world.report(`rewinds the data of ${follower.name}`);
+    world.durability.harmed();
     world.kill(follower);
     restore();
     world.start(follower);

@@ -1,0 +1,86 @@
+import { hasFeature } from "../../../cluster/coordination/core/features.ts";
+import type { State } from "../../../cluster/coordination/core/state.ts";
+import type { SimDisk } from "../../disk/disk.ts";
+import type { Process } from "../process.ts";
+import type { ClusterWorld } from "../world.ts";
+import { Deletions } from "./deletions.ts";
+
+/** The last file of a folder that waits for an operator. */
+const REASON_FILE = /(^|\/)aside\/(data|raft)-\d+\/why\.txt$/;
+
+/**
+ * The two checks that no documented loss excuses, for clusters with timelines. A member deletes no
+ * write that only it has, and sets nothing aside while all disks are intact.
+ */
+export class Durability {
+  readonly #world: ClusterWorld;
+  readonly #deletions: Deletions;
+  /** The members whose data an operator has given up. */
+  readonly #removed = new Set<string>();
+  #hasTimelines = false;
+  #isIntact = true;
+  violation: string | undefined;
+
+  constructor(world: ClusterWorld) {
+    this.#world = world;
+    this.#deletions = new Deletions({
+      world,
+      applies: ({ name }) => this.#hasTimelines && !this.#removed.has(name),
+      fail: (violation) => this.violation ??= violation,
+    });
+  }
+
+  /** Called before a member starts. */
+  attach(process: Process): void {
+    this.#deletions.attach(process);
+  }
+
+  /** A member observed a state. */
+  committed(state: State): void {
+    if (this.#hasTimelines || !hasFeature(state, "timelines")) return;
+    this.#hasTimelines = true;
+    // Without timelines a member may have set data aside in doubt.
+    this.#isIntact &&= this.#findAside() === undefined;
+  }
+
+  /** A disk or a database is damaged, rewound or lost, or an operator gives data up. */
+  harmed(): void {
+    this.checkNothingAside();
+    this.#isIntact = false;
+  }
+
+  /** An operator removes a member, which may then delete its replicas. */
+  removed(name: string): void {
+    this.harmed();
+    this.#removed.add(name);
+  }
+
+  /** An operator is about to delete a disk's folders under `aside/`. */
+  giveUpAside(disk: SimDisk): void {
+    this.#deletions.giveUpAside(disk);
+  }
+
+  /** All members are in sync and have nothing aside, so that earlier harm excuses nothing more. */
+  repaired(): void {
+    this.#isIntact = true;
+    this.#removed.clear();
+  }
+
+  /** Only an operator deletes such a folder, so the cluster could not end healthy. */
+  checkNothingAside(): void {
+    const found = this.#hasTimelines && this.#isIntact ? this.#findAside() : undefined;
+    if (found !== undefined) this.violation ??= `no disk was harmed, but ${found}`;
+  }
+
+  #findAside(): string | undefined {
+    const world = this.#world;
+    for (const [addr, disk] of world.dataDisks()) {
+      const path = disk.names.find((one) => REASON_FILE.test(one));
+      if (path === undefined) continue;
+      const name = world.slots.find((slot) => slot.addr === addr)?.name ?? addr;
+      const why = new TextDecoder().decode(disk.read(path)).trim();
+      return `${name} has set aside ${path.replace("/why.txt", "")}, as ${why}`;
+    }
+    return undefined;
+  }
+}
