@@ -28,12 +28,21 @@ export class DiskClients implements Workload {
     this.#older = older;
     this.#history = new OperationHistory(() => world.time.nowMs);
     older.onFork = (partition) => {
-      const key = this.#keys[partition]!;
-      world.report(`retires ${key}: partition ${partition} continues from an older replica`);
-      this.#history.retire(key);
-      this.ledger.excuse((one) => partitionOf(one) === partition);
-      this.#keys[partition] = keyIn(partition, `${key}-`);
+      world.report(
+        `retires the key of partition ${partition}, which continues from an older replica`,
+      );
+      this.#retire(partition);
     };
+  }
+
+  /**
+   * Continues with new keys, as the cluster may stop serving any earlier write.
+   *
+   * @param stored The values that a restore has left on the disks, which must stay in some file.
+   */
+  restart(stored: ReadonlySet<string> | undefined): void {
+    for (const partition of this.#keys.keys()) this.#retire(partition);
+    if (stored !== undefined) this.ledger.forgetAllBut(stored);
   }
 
   async run(process: Process, random: Prng): Promise<void> {
@@ -62,6 +71,13 @@ export class DiskClients implements Workload {
     const violation = this.#history.violation();
     if (violation === undefined) this.#world.count("checked", this.#checked);
     return violation;
+  }
+
+  #retire(partition: number): void {
+    const key = this.#keys[partition]!;
+    this.#history.retire(key);
+    this.ledger.excuse((one) => partitionOf(one) === partition);
+    this.#keys[partition] = keyIn(partition, `${key}-`);
   }
 
   async #operate(process: Process, random: Prng): Promise<void> {

@@ -1,10 +1,8 @@
 import { TIMES } from "../process.ts";
-import type { ClusterWorld, Slot } from "../world.ts";
+import { sometimesDisturbed } from "./disturbances.ts";
 import { pick } from "./harms.ts";
-import type { Stop } from "./pods.ts";
 import type { Site } from "./site.ts";
-
-const STOPS: readonly Stop[] = ["close", "kill", "power"];
+import { boot, drawDelayMs, restartAgain, shuffled, stopAll, STOPS } from "./steps.ts";
 
 /** One member restarts with a harmed disk while the others run. */
 export async function restartOne(site: Site): Promise<void> {
@@ -22,8 +20,21 @@ export async function restartAll(site: Site): Promise<void> {
   const victim = site.drawVictim();
   await stopAll(site);
   site.harm(victim);
-  await boot(site, site.world.chance(0.5) ? victim : undefined);
+  await boot(site, site.world.chance(0.5) ? [victim] : []);
   await restartAgain(site);
+}
+
+/** All members stop with intact disks, and one returns only after its eviction, if the others can evict it. */
+export function returnLate(site: Site): Promise<void> {
+  const { world, pods } = site;
+  return sometimesDisturbed(site, async () => {
+    const [late, ...others] = shuffled(world);
+    await stopAll(site);
+    await boot(site, [], others);
+    await world.wait(TIMES.evictAfterMs * (1 + 2 * world.random()));
+    await restartAgain(site);
+    pods.start(late!);
+  });
 }
 
 /** A rolling restart, which harms one disk. It waits for each member only until that is ready. */
@@ -51,7 +62,7 @@ export async function startEmpty(site: Site): Promise<void> {
   const disks = volumes.map(({ disk }) => disk);
   for (const volume of volumes) volume.empty();
   // With Raft, no trace of the cluster is left, so the members bootstrap another one.
-  older.isOtherCluster = machines.usesRaft;
+  older.isOtherCluster = machines.coordination === "raft";
   world.restored();
   await boot(site);
   await world.wait(TIMES.leaseMs + 2 * TIMES.evictAfterMs * world.random());
@@ -79,52 +90,4 @@ export async function switchToPersist(site: Site): Promise<void> {
   await pods.stop(slot, "kill");
   machines.persists = false;
   pods.start(slot);
-}
-
-/** Sometimes restarts members while the harmed one may still be recovering. */
-async function restartAgain(site: Site): Promise<void> {
-  const { world, pods } = site;
-  while (world.chance(0.3)) {
-    await world.wait(3_000 * world.random() ** 2);
-    if (world.chance(0.4)) {
-      await stopAll(site);
-      await boot(site);
-      continue;
-    }
-    const slot = pick(world.slots, world.random);
-    await pods.stop(slot, pick(STOPS, world.random));
-    await world.wait(drawDelayMs(world));
-    pods.start(slot);
-  }
-}
-
-async function stopAll({ world, pods }: Site): Promise<void> {
-  const how = pick(STOPS, world.random);
-  if (how === "close" && world.chance(0.5)) {
-    for (const slot of shuffled(world)) await pods.stop(slot, how);
-  } else await Promise.all(world.slots.map((slot) => pods.stop(slot, how)));
-  // Terms and versions restart from the wall clock's second.
-  await world.wait(1_000);
-}
-
-/** Starts all members in a random order. */
-async function boot({ world, pods }: Site, first?: Slot): Promise<void> {
-  const others = shuffled(world).filter((slot) => slot !== first);
-  const isStaggered = world.chance(0.7);
-  for (const [i, slot] of (first ? [first, ...others] : others).entries()) {
-    if (i > 0) await world.wait(isStaggered ? drawDelayMs(world) : 50 * world.random());
-    pods.start(slot);
-  }
-}
-
-/** Mostly short, but sometimes longer than a lease, or than `evictAfterMs`. */
-function drawDelayMs({ random }: ClusterWorld): number {
-  const draw = random();
-  if (draw < 0.45) return 300 * random();
-  return draw < 0.75 ? 3 * TIMES.leaseMs * random() : TIMES.evictAfterMs * (1 + 2 * random());
-}
-
-function shuffled({ slots, random }: ClusterWorld): readonly Slot[] {
-  return slots.map((slot) => ({ slot, rank: random() })).sort((a, b) => a.rank - b.rank)
-    .map(({ slot }) => slot);
 }

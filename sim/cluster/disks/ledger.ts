@@ -24,6 +24,14 @@ export class Ledger {
     for (const write of this.#acknowledged()) write.isExcused ||= isAffected(write.key);
   }
 
+  /** Forgets each write that a restore has destroyed, unless one that may have replaced it is stored. */
+  forgetAllBut(stored: ReadonlySet<string>): void {
+    const destroyed = this.#acknowledged().filter((write) =>
+      !this.#heirsOf(write).some(({ value }) => stored.has(value))
+    );
+    for (const write of destroyed) write.acknowledgedMs = Infinity;
+  }
+
   /** The writes that were acknowledged by now. Call it before reading the entries for {@link audit}. */
   due(): readonly LedgerWrite[] {
     return this.#acknowledged();
@@ -42,8 +50,8 @@ export class Ledger {
   ): { readonly violation?: string; readonly setAside: number } {
     const setAside: LedgerWrite[] = [];
     for (const write of due) {
-      const { key, value, invokedMs, isExcused } = write;
-      const heirs = this.#writes.get(key)!.filter((one) => one.acknowledgedMs >= invokedMs);
+      const { key, value, isExcused } = write;
+      const heirs = this.#heirsOf(write);
       if (heirs.some((one) => one.value === served.get(key))) continue;
       const what = `the acknowledged write of ${value} to ${key}`;
       if (!isExcused) return { violation: `${what} is lost`, setAside: 0 };
@@ -54,6 +62,11 @@ export class Ledger {
     }
     for (const write of setAside) write.acknowledgedMs = Infinity;
     return { setAside: setAside.length };
+  }
+
+  /** A write, and those that may have replaced it. */
+  #heirsOf({ key, invokedMs }: LedgerWrite): LedgerWrite[] {
+    return this.#writes.get(key)!.filter((one) => one.acknowledgedMs >= invokedMs);
   }
 
   #acknowledged(): LedgerWrite[] {

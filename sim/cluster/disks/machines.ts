@@ -10,6 +10,7 @@ import type { ProcessTable } from "../../../kit/lock/process_table.ts";
 import type { Prng } from "../../../kit/pure/prng.ts";
 import type { SimDisk } from "../../disk/disk.ts";
 import { DatabaseModel } from "../database/model.ts";
+import { polledKeyValue } from "../database/polled_key_value.ts";
 import { EtcdModel } from "../etcd_model.ts";
 import { type Process, TIMES } from "../process.ts";
 import type { Workload } from "../scenario.ts";
@@ -29,7 +30,7 @@ export class Machines implements Workload {
   readonly #segmentBytes: number;
   #pids = 0;
   #locks = 0;
-  readonly usesRaft: boolean;
+  readonly coordination: "raft" | "etcd" | "postgres";
   /** Whether members that start now have `persist` in place of `dir`. */
   persists: boolean = false;
 
@@ -40,7 +41,9 @@ export class Machines implements Workload {
     );
     this.#etcd = new EtcdModel(world.time, world.random);
     this.#database = new DatabaseModel(world.time, world.random);
-    this.usesRaft = world.slots.length > 1 && world.chance(0.7);
+    // A lone member switches to `persist`.
+    const draw = world.slots.length > 1 ? world.random() : 1;
+    this.coordination = draw < 0.6 ? "raft" : draw < 0.8 ? "etcd" : "postgres";
     // Without compaction, a log still begins where its member was the only voter.
     this.#snapshotEntries = world.chance(0.5) ? 32 : 1_024;
     this.#segmentBytes = world.chance(0.5) ? 4_096 : 65_536;
@@ -52,6 +55,11 @@ export class Machines implements Workload {
 
   dataDisks(): ReadonlyMap<string, SimDisk> {
     return new Map(this.#world.slots.map((slot) => [slot.addr, this.volumeOf(slot).disk]));
+  }
+
+  /** Cuts a member off from etcd or PostgreSQL. */
+  cutFromDatabase({ addr }: Slot, forMs: number): void {
+    this.#etcd.cutUntilMs.set(addr, this.#world.time.nowMs + forMs);
   }
 
   options(): Partial<ClusterOptions> {
@@ -70,14 +78,18 @@ export class Machines implements Workload {
   strategy(options: StrategyOptions, { addr, sim }: Process): Strategy {
     const { leaseMs } = TIMES;
     const stores = this.#storage(options, sim);
-    if (this.usesRaft) {
+    if (this.coordination === "raft") {
       const snapshotEntries = this.#snapshotEntries;
       return new RaftStrategy({ ...options, leaseMs, snapshotEntries, stores: stores! });
     }
+    const client = this.#etcd.client(addr, sim);
     return new ExternalStrategy({
       ...options,
       leaseMs,
-      keyValue: etcdKeyValue(this.#etcd.client(addr, sim)),
+      keyValue: this.coordination === "etcd" ? etcdKeyValue(client) : polledKeyValue(
+        client,
+        this.#world.streams.named(`stamps ${addr} ${this.#world.time.nowMs}`),
+      ),
       keys,
       stores,
       storage: stores === undefined ? this.#database.client(sim) : undefined,

@@ -34,6 +34,8 @@ export class OlderDirectory implements Workload {
   state: State = NO_STATE;
   /** Whether all members form another cluster, on borrowed directories. */
   isOtherCluster: boolean = false;
+  /** Whether several restored directories may form a cluster beside that of the intact ones. */
+  mayBeSplit: boolean = false;
   /** Called when a partition continues from an older replica, since all newer ones were evicted. */
   onFork: (partition: number) => void = () => {};
 
@@ -69,7 +71,7 @@ export class OlderDirectory implements Workload {
 
   /** A log that ends where its member was the only voter elects that member. */
   isApart(process: Process): boolean {
-    if (this.isOtherCluster) return true;
+    if (this.isOtherCluster || this.mayBeSplit) return true;
     if (process.name !== this.#rewound) return false;
     const { voters = [] } = summaryOf(process) ?? {};
     return voters.length === 1 && nameOf(voters[0]![0]) === process.name;

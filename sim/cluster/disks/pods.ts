@@ -3,8 +3,8 @@ import type { Workload } from "../scenario.ts";
 import type { ClusterWorld, Slot } from "../world.ts";
 import type { Machines } from "./machines.ts";
 
-/** `close` is a clean stop. After `kill` the unsynced writes survive, and after `power` they may not. */
-export type Stop = "close" | "kill" | "power";
+/** `close` and `leave` are clean stops. After `kill` the unsynced writes survive, and after `power` they may not. */
+export type Stop = "close" | "leave" | "kill" | "power";
 
 /** Starts and stops members, and restarts those that fail for an accepted reason, as a kubelet does. */
 export class Pods implements Workload {
@@ -46,9 +46,10 @@ export class Pods implements Workload {
     if (process === undefined) return;
     this.#wanted.delete(slot.name);
     world.report(`stops-by-${how} ${slot.name}`);
-    if (how === "close" && world.living.has(slot.addr)) {
-      world.end(process, "close");
-      while (world.living.has(slot.addr)) await world.wait(20);
+    while ((how === "close" || how === "leave") && world.living.has(slot.addr)) {
+      // A paused process begins its shutdown once it has resumed.
+      world.end(process, how);
+      await world.wait(20);
     }
     this.#kill(process);
     if (how === "power") this.#machines.volumeOf(slot).losePower();

@@ -1,15 +1,26 @@
 import { Violation } from "../progress_checks.ts";
 import type { Workload } from "../scenario.ts";
-import { deploy, restartAll, restartOne, startEmpty, switchToPersist } from "./drills.ts";
+import {
+  deploy,
+  restartAll,
+  restartOne,
+  returnLate,
+  startEmpty,
+  switchToPersist,
+} from "./drills.ts";
 import { pick } from "./harms.ts";
+import { restoreSeveral } from "./restores.ts";
 import type { Site } from "./site.ts";
 
 const ROUNDS = 2;
-const DRILLS = [restartOne, restartAll, restartAll, restartAll, deploy, startEmpty];
+const DRILLS = [
+  ...[restartOne, restartAll, restartAll, restartAll, deploy, startEmpty],
+  ...[returnLate, returnLate, restoreSeveral, restoreSeveral, restoreSeveral, restoreSeveral],
+];
 /** A lone member has no replica that could repair a harmed disk. */
 const LONE_DRILLS = [switchToPersist, switchToPersist, startEmpty];
 
-/** Runs drills one after another. Each begins with all replicas in sync, so at most one disk is harmed at a time. */
+/** Runs drills one after another. Each begins with all replicas in sync. */
 export function rounds(site: Site): Workload {
   return {
     finishMs: 600_000,
@@ -29,13 +40,14 @@ async function play(site: Site): Promise<void> {
   const { world, clients, checks, older, pods } = site;
   const wasExcused = world.excused;
   for (let copies = 0; copies < 2; copies++) {
-    site.copyAll();
+    site.backUp();
     await clients.writeAll(checks.all[0]!);
     await world.wait(1_500 * world.random() ** 2);
   }
   await site.settle("before a drill");
   const drill = pick(world.slots.length > 1 ? DRILLS : LONE_DRILLS, world.random);
-  world.report(`drill-${drill.name} with ${site.machines.usesRaft ? "Raft" : "a database"}`);
+  world.report(`drill-${drill.name} with ${site.machines.coordination}()`);
+  world.count(`with-${site.machines.coordination}`);
   await drill(site);
   await site.settle(`from ${drill.name}`);
   if (world.excused && !wasExcused) {

@@ -9,6 +9,7 @@ import { harm, pick } from "./harms.ts";
 import { Machines } from "./machines.ts";
 import { OlderDirectory } from "./older_directory.ts";
 import { Pods } from "./pods.ts";
+import type { Backup } from "./restores.ts";
 import { storedValues } from "./stored_values.ts";
 
 /** A start that fails for damage must name the file. */
@@ -25,7 +26,9 @@ export class Site implements Workload {
   readonly clients: DiskClients;
   readonly checks: ProgressChecks;
   readonly expectedReasons: RegExp = /set aside/;
-  /** Earlier copies of each member's directory, oldest first. */
+  /** Oldest first. */
+  readonly backups: Backup[] = [];
+  /** The earlier copies of each member's directory that a single harm draws from, oldest first. */
   readonly #copies = new Map<string, SimDisk[]>();
   /** The member that bootstrapped the cluster, or was its first controller. */
   #first: Slot | undefined;
@@ -49,10 +52,21 @@ export class Site implements Workload {
     }
   }
 
-  copyAll(): void {
-    for (const slot of this.world.slots) {
-      this.#copies.get(slot.name)!.push(this.machines.volumeOf(slot).copy());
-    }
+  /** The incarnations of the running members, and their votes. */
+  get members(): string {
+    return this.checks.all.map(({ strategy }) =>
+      `${strategy?.member}${strategy?.hasVote ? "*" : ""}`
+    ).sort().join();
+  }
+
+  /** Takes a volume snapshot of each running member. */
+  backUp(): void {
+    const { slots, living } = this.world;
+    const running = slots.filter(({ addr }) => living.has(addr));
+    const disks = new Map(running.map((slot) => [slot, this.machines.volumeOf(slot).copy()]));
+    this.backups.push({ disks, members: this.members });
+    if (running.length < slots.length) return;
+    for (const [{ name }, disk] of disks) this.#copies.get(name)!.push(disk);
   }
 
   drawVictim(): Slot {

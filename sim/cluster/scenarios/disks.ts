@@ -4,9 +4,9 @@ import { rounds } from "../disks/rounds.ts";
 import { Site } from "../disks/site.ts";
 import type { Scenario } from "../scenario.ts";
 
-const SIZES = [1, 3, 3, 3, 3, 3, 3, 3, 4, 5, 5];
+const SIZES = [1, 2, 3, 3, 3, 3, 3, 3, 4, 5, 5];
 
-/** One member's real files are damaged, emptied or rewound, together with restarts, boot orders and deploys. */
+/** Members' real files are damaged, emptied or restored, together with restarts, boot orders and deploys. */
 export const scenario: Scenario = {
   members: (streams) => SIZES[Math.floor(SIZES.length * streams.named("members")())]!,
   diskChance: 0,

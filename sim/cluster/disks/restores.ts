@@ -1,0 +1,88 @@
+/**
+ * The drill that restores several directories, and the past from which their snapshots come.
+ *
+ * @module
+ */
+import type { SimDisk } from "../../disk/disk.ts";
+import type { Slot } from "../world.ts";
+import { sometimesDisturbed } from "./disturbances.ts";
+import { pick } from "./harms.ts";
+import type { Site } from "./site.ts";
+import { boot, restartAgain, restartSome, shuffled, stopAll, STOPS } from "./steps.ts";
+import { storedValues } from "./stored_values.ts";
+
+/** The volume snapshots of the members that ran at one moment. */
+export interface Backup {
+  readonly disks: ReadonlyMap<Slot, SimDisk>;
+  /** The incarnations of the members, and their votes. */
+  readonly members: string;
+}
+
+/** Two or three directories are restored, or one of two, while the other members run or are down. */
+export async function restoreSeveral(site: Site): Promise<void> {
+  const { world, pods, machines, older, clients } = site;
+  if (world.chance(0.35)) await shrinkAndGrow(site);
+  else if (world.chance(0.6)) await restartAndWrite(site);
+  const backups = drawBackups(site);
+  const victims = [...backups.keys()];
+  const hasSameMembers = backups.values().every(({ members }) => members === site.members);
+  const stopsAll = world.chance(0.75);
+  if (stopsAll) await stopAll(site);
+  else await Promise.all(victims.map((slot) => pods.stop(slot, pick(STOPS, world.random))));
+  for (const [slot, backup] of backups) {
+    world.log(`restores ${slot.name} from the time of ${backup.members}`);
+    machines.volumeOf(slot).disk = backup.disks.get(slot)!.fork();
+  }
+  world.report(`restores-${victims.length} of ${world.slots.length} directories`);
+  world.restored(older.state.version);
+  // Otherwise the restored members may be a majority of their own, beside that of the intact ones.
+  older.mayBeSplit = !(stopsAll && hasSameMembers);
+  clients.restart(await storedValues([...world.dataDisks().values()]));
+  await sometimesDisturbed(site, async () => {
+    await boot(site, world.chance(0.6) ? victims : []);
+    await restartAgain(site);
+  });
+  await site.settle("from several restored directories");
+  if (!older.mayBeSplit) return;
+  older.mayBeSplit = false;
+  older.state = site.checks.all[0]!.state!;
+  world.restored(older.state.version);
+  clients.restart(undefined);
+}
+
+/** Most restores take all directories from one backup. */
+function drawBackups({ world, backups }: Site): ReadonlyMap<Slot, Backup> {
+  const { random, slots } = world;
+  const count = (slots.length === 2 ? 1 : 2) + (world.chance(0.35) ? 1 : 0);
+  const common = pick(world.chance(0.6) ? backups.slice(-2) : backups, random);
+  const isMixed = world.chance(0.3);
+  return new Map(
+    shuffled(world).map((slot) => [slot, isMixed ? pick(backups, random) : common] as const)
+      .filter(([slot, { disks }]) => disks.has(slot)).slice(0, count),
+  );
+}
+
+/** Leaves the snapshots behind a restart, after which the leaders have other epochs. */
+async function restartAndWrite(site: Site): Promise<void> {
+  await restartSome(site);
+  await site.settle("from a restart");
+  await site.clients.writeAll(site.checks.all[0]!);
+}
+
+/** Takes snapshots of a smaller cluster, which then grows again. The first seed stays. */
+async function shrinkAndGrow(site: Site): Promise<void> {
+  const { world, pods, clients, checks } = site;
+  const leavers = world.slots.slice(1 + world.int(world.slots.length - 1));
+  world.report(`shrinks by ${leavers.length}`);
+  for (const slot of leavers) {
+    await pods.stop(slot, "leave");
+    await checks.settle(`from the departure of ${slot.name}`);
+  }
+  for (let copies = 0; copies < 2; copies++) {
+    await clients.writeAll(checks.all[0]!);
+    site.backUp();
+  }
+  for (const slot of leavers) pods.start(slot);
+  await site.settle("from growing");
+  await clients.writeAll(checks.all[0]!);
+}
