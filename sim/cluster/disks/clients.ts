@@ -66,6 +66,7 @@ export class DiskClients implements Workload {
   async finish(): Promise<string | undefined> {
     this.#isOver = true;
     await Promise.all([...this.#world.living.values()].map(async (process) => {
+      if (this.#older.isApart(process)) return;
       for (const key of this.#keys) await this.#read(process, key);
     }));
     const violation = this.#history.violation();

@@ -11,6 +11,12 @@ import type { Site } from "./site.ts";
 import { boot, restartAgain, restartSome, shuffled, stopAll, STOPS } from "./steps.ts";
 import { storedValues } from "./stored_values.ts";
 
+/** What health says when two histories keep each other from a majority. The runbook then asks for `salvage`. */
+const DEADLOCK = /directory is older than that of|a leader contradicts/;
+
+/** Ends a run in which snapshots of another set of members have left no majority. */
+export class NeedsSalvage extends Error {}
+
 /** The volume snapshots of the members that ran at one moment. */
 export interface Backup {
   readonly disks: ReadonlyMap<Slot, SimDisk>;
@@ -42,7 +48,12 @@ export async function restoreSeveral(site: Site): Promise<void> {
     await boot(site, world.chance(0.6) ? victims : []);
     await restartAgain(site);
   });
-  await site.settle("from several restored directories");
+  await site.settle("from several restored directories").catch((error) => {
+    const isNamed = site.checks.all.some(({ cluster }) =>
+      cluster.health.reasons.some((reason) => DEADLOCK.test(reason))
+    );
+    throw isNamed && !hasSameMembers ? new NeedsSalvage() : error;
+  });
   if (!older.mayBeSplit) return;
   older.mayBeSplit = false;
   older.state = site.checks.all[0]!.state!;

@@ -9,7 +9,7 @@ import {
   switchToPersist,
 } from "./drills.ts";
 import { pick } from "./harms.ts";
-import { restoreSeveral } from "./restores.ts";
+import { NeedsSalvage, restoreSeveral } from "./restores.ts";
 import type { Site } from "./site.ts";
 
 const ROUNDS = 2;
@@ -17,6 +17,8 @@ const DRILLS = [
   ...[restartOne, restartAll, restartAll, restartAll, deploy, startEmpty],
   ...[returnLate, returnLate, restoreSeveral, restoreSeveral, restoreSeveral, restoreSeveral],
 ];
+/** One of two members may be the only voter, which nothing can replace. */
+const PAIR_DRILLS = [returnLate, restoreSeveral, restoreSeveral];
 /** A lone member has no replica that could repair a harmed disk. */
 const LONE_DRILLS = [switchToPersist, switchToPersist, startEmpty];
 
@@ -29,6 +31,7 @@ export function rounds(site: Site): Workload {
         for (let round = 0; round < ROUNDS && !site.machines.persists; round++) await play(site);
       } catch (error) {
         if (error instanceof Violation) return error.message;
+        if (error instanceof NeedsSalvage) return await site.auditFiles();
         throw error;
       }
       return undefined;
@@ -45,7 +48,7 @@ async function play(site: Site): Promise<void> {
     await world.wait(1_500 * world.random() ** 2);
   }
   await site.settle("before a drill");
-  const drill = pick(world.slots.length > 1 ? DRILLS : LONE_DRILLS, world.random);
+  const drill = pick([LONE_DRILLS, PAIR_DRILLS][world.slots.length - 1] ?? DRILLS, world.random);
   world.report(`drill-${drill.name} with ${site.machines.coordination}()`);
   world.count(`with-${site.machines.coordination}`);
   await drill(site);

@@ -121,6 +121,15 @@ export class Site implements Workload {
     world.durability.repaired();
   }
 
+  /** Checks that no acknowledged write is destroyed, in a cluster that serves nothing. */
+  async auditFiles(): Promise<string | undefined> {
+    const { world, clients: { ledger } } = this;
+    world.report("needs-salvage");
+    const due = ledger.due();
+    const stored = await storedValues([...world.dataDisks().values()]);
+    return ledger.audit(due, new Map(), stored).violation;
+  }
+
   /** A member may still be setting a copy aside when the cluster has settled, so this may take two rounds. */
   async #deleteSetAside(): Promise<void> {
     const { world, checks } = this;
