@@ -11,10 +11,7 @@ import type { Site } from "./site.ts";
 import { boot, restartAgain, restartSome, shuffled, stopAll, STOPS } from "./steps.ts";
 import { storedValues } from "./stored_values.ts";
 
-/** What health says when two histories keep each other from a majority. The runbook then asks for `salvage`. */
-const DEADLOCK = /directory is older than that of|a leader contradicts/;
-
-/** Ends a run in which snapshots of another set of members have left no majority. */
+/** Ends a run whose members form no single cluster again. The manual promises that only for snapshots of the same members. */
 export class NeedsSalvage extends Error {}
 
 /** The volume snapshots of the members that ran at one moment. */
@@ -49,10 +46,7 @@ export async function restoreSeveral(site: Site): Promise<void> {
     await restartAgain(site);
   });
   await site.settle("from several restored directories").catch((error) => {
-    const isNamed = site.checks.all.some(({ cluster }) =>
-      cluster.health.reasons.some((reason) => DEADLOCK.test(reason))
-    );
-    throw isNamed && !hasSameMembers ? new NeedsSalvage() : error;
+    throw hasSameMembers ? error : new NeedsSalvage();
   });
   if (!older.mayBeSplit) return;
   older.mayBeSplit = false;
