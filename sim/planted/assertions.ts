@@ -109,7 +109,7 @@ export const assertedStoreBugs: readonly ClusterBug[] = [
     "committed changes are never replaced",
     bug("follower-replaces-committed", "A follower stores a change again that it has committed.", [
       "cluster/store/core/replica.ts",
-      "if (this.#lacks(change)) this.put(change);",
+      "if (this.#lacks(change)) this.#accept(change);",
       "this.put(change);",
     ]),
   ),

@@ -41,7 +41,7 @@ export const diskBugs: readonly ClusterBug[] = [
       "this.#copyJournal(why);",
       "",
     ]),
-    trips: "in no member's files",
+    trips: "no disk keeps",
   },
   {
     ...bug("aside-warning-stays", "Health names folders that the operator has deleted.", [

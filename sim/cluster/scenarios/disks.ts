@@ -1,3 +1,4 @@
+import { asideBugs, deletionBugs } from "../../planted/durability.ts";
 import { diskBugs } from "../disks/bugs.ts";
 import { Machines } from "../disks/machines.ts";
 import { rounds } from "../disks/rounds.ts";
@@ -17,5 +18,6 @@ export const scenario: Scenario = {
   },
   strategy: (options, process, { workloads }) =>
     workloads.find((one) => one instanceof Machines)!.strategy(options, process),
-  bugs: diskBugs,
+  checkedTarget: { percent: 80, reason: "several restored directories may form a second cluster" },
+  bugs: [...diskBugs, ...deletionBugs, ...asideBugs],
 };
