@@ -44,7 +44,10 @@ export function memberIn(
     random,
     defer: (act) => world.time.defer(() => sim.run(act)),
     trustsClients: true,
-    openDisk,
+    openDisk: openDisk && ((clock) => {
+      world.durability.attach(process());
+      return openDisk(clock);
+    }),
     thread: world.workloads.find((one) => one.thread)?.thread?.(sim, random),
     onFault: (error) => {
       const isExpected = error instanceof SupersededError &&

@@ -343,9 +343,6 @@ export class ClusterWorld {
     };
     this.living.set(addr, process);
     this.#checker.follow(process);
-    if (this.disks !== undefined || this.workloads.some((one) => one.disk)) {
-      this.durability.attach(process);
-    }
     for (const workload of this.workloads) workload.attach?.(process, random);
     cluster.start().then(() => {
       this.log(`started ${name}`);

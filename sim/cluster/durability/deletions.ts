@@ -1,7 +1,8 @@
+import { engineInternalsOf } from "../../../cluster/member/internals.ts";
 import type { Replicas } from "../../../cluster/store/server/replicas.ts";
 import type { Journal } from "../../../cluster/store/wal/journal.ts";
 import { type CrashPolicy, keepAll, type SimDisk } from "../../disk/disk.ts";
-import { onEngineStart, type Process } from "../process.ts";
+import type { Process } from "../process.ts";
 import type { ClusterWorld } from "../world.ts";
 import {
   JournalModel,
@@ -38,9 +39,12 @@ export class Deletions {
     this.#options = options;
   }
 
-  /** Follows the journal of a process that is about to start. */
+  /** Follows the journal of a process that is about to replay it. */
   attach(process: Process): void {
-    onEngineStart(process.cluster, ({ persistence }) => this.#tap(process, persistence.replicas));
+    // With a thread, the replay begins before the application's side has started.
+    engineInternalsOf(process.cluster, "inspect").onStart(({ persistence }) =>
+      this.#tap(process, persistence.replicas)
+    );
   }
 
   /** An operator is about to delete a disk's folders under `aside/`, and so gives their writes up. */

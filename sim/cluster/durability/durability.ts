@@ -30,7 +30,7 @@ export class Durability {
     });
   }
 
-  /** Called before a member starts. */
+  /** Called when a member opens its disk. */
   attach(process: Process): void {
     this.#deletions.attach(process);
   }
