@@ -3,7 +3,6 @@ import type { Replicas } from "../../../cluster/store/server/replicas.ts";
 import type { Journal } from "../../../cluster/store/wal/journal.ts";
 import { type CrashPolicy, keepAll, type SimDisk } from "../../disk/disk.ts";
 import type { Process } from "../process.ts";
-import type { ClusterWorld } from "../world.ts";
 import {
   JournalModel,
   type Removal,
@@ -16,9 +15,18 @@ import { WriteHistory } from "./write_history.ts";
 /** The power failure that is worst for a copy: the deletion is on the disk, and no unsynced name is. */
 const LOSE_NAMES: CrashPolicy = { sector: keepAll.sector, name: () => false };
 
+/** The part of a simulated world that the checks of its disks use. */
+export interface DiskWorld {
+  readonly time: { readonly nowMs: number };
+  readonly slots: readonly Pick<Process, "name" | "addr">[];
+  readonly living: ReadonlyMap<string, Process>;
+  dataDisks(): ReadonlyMap<string, SimDisk>;
+  count(kind: string): void;
+}
+
 /** Options of {@link Deletions}. */
 export interface DeletionsOptions {
-  readonly world: ClusterWorld;
+  readonly world: DiskWorld;
   /** Whether the check applies to what a member deletes now. */
   readonly applies: (process: Process) => boolean;
   readonly fail: (violation: string) => void;

@@ -2,8 +2,7 @@ import { hasFeature } from "../../../cluster/coordination/core/features.ts";
 import type { State } from "../../../cluster/coordination/core/state.ts";
 import type { SimDisk } from "../../disk/disk.ts";
 import type { Process } from "../process.ts";
-import type { ClusterWorld } from "../world.ts";
-import { Deletions } from "./deletions.ts";
+import { Deletions, type DiskWorld } from "./deletions.ts";
 
 /** The last file of a folder that waits for an operator. */
 const REASON_FILE = /(^|\/)aside\/(data|raft)-\d+\/why\.txt$/;
@@ -13,7 +12,7 @@ const REASON_FILE = /(^|\/)aside\/(data|raft)-\d+\/why\.txt$/;
  * write that only it has, and sets nothing aside while all disks are intact.
  */
 export class Durability {
-  readonly #world: ClusterWorld;
+  readonly #world: DiskWorld;
   readonly #deletions: Deletions;
   /** The members whose data an operator has given up. */
   readonly #removed = new Set<string>();
@@ -21,7 +20,7 @@ export class Durability {
   #isIntact = true;
   violation: string | undefined;
 
-  constructor(world: ClusterWorld) {
+  constructor(world: DiskWorld) {
     this.#world = world;
     this.#deletions = new Deletions({
       world,
