@@ -41,14 +41,14 @@ interface Trial {
   readonly limitMib: number;
 }
 
-/** The writes that were acknowledged, and those that timed out on a busy machine and may have been stored. */
-type Written = readonly [acknowledged: number, timedOut: number];
+/** The writes that were acknowledged, and those that failed on a busy machine and may have been stored. */
+type Written = readonly [acknowledged: number, unsure: number];
 
 /** Uploads until the store is full. */
 async function upload(port: number, { valueBytes, uploads }: Trial): Promise<Written> {
   // One character beyond Latin-1 makes a string take two bytes for each of its characters.
   const body = new TextEncoder().encode("€".padEnd(valueBytes - 2, crypto.randomUUID()));
-  let started = 0, acknowledged = 0, timedOut = 0;
+  let started = 0, acknowledged = 0, unsure = 0;
   await Promise.all(Array.from({ length: uploads }, async () => {
     for (;;) {
       const response = await fetch(`http://127.0.0.1:${port}/${started++}`, {
@@ -57,12 +57,12 @@ async function upload(port: number, { valueBytes, uploads }: Trial): Promise<Wri
       });
       const reason = await response.text();
       if (reason === "full") return;
-      assert(response.ok || reason === "timeout", reason);
+      assert(response.ok || reason === "timeout" || reason === "overloaded", reason);
       if (response.ok) acknowledged++;
-      else timedOut++;
+      else unsure++;
     }
   }));
-  return [acknowledged, timedOut];
+  return [acknowledged, unsure];
 }
 
 /** @returns Whether it passed. */
@@ -100,13 +100,13 @@ async function runTrial(trial: Trial): Promise<boolean> {
   };
   try {
     await Promise.all(addrs.map((_, i) => start(i)));
-    const [acknowledged, timedOut]: Written = uploads > 0
+    const [acknowledged, unsure]: Written = uploads > 0
       ? await members[0]!.call("serve", httpPort!).then(() => upload(httpPort!, trial))
       : [await members[0]!.call("fill", valueBytes, valueBytes < 1_000 ? 256 : 8), 0];
     endStep("writes");
     const count = await members[0]!.call("size", "list");
     assert(
-      count >= acknowledged && count <= acknowledged + timedOut,
+      count >= acknowledged && count <= acknowledged + unsure,
       `${count} of ${acknowledged} listed`,
     );
     endStep("list");
@@ -118,7 +118,7 @@ async function runTrial(trial: Trial): Promise<boolean> {
     assertEquals(await members[1]!.call("size", "entries"), count);
     endStep("restart");
     assert(members.every(({ running }) => running), "a member was killed");
-    const late = timedOut > 0 ? `, with ${timedOut} timeouts` : "";
+    const late = unsure > 0 ? `, with ${unsure} timed out or overloaded` : "";
     console.log(`${label}: full after ${count} writes${late}; peaks: ${peaks.join(", ")}`);
     return true;
   } catch (error) {
