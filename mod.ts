@@ -22,8 +22,8 @@
  * assertEquals(await (await app.request("/")).text(), "visit 1");
  * ```
  *
- * Cron jobs and locks are in `@ck/cluster/jobs`, queues and channels in `@ck/cluster/messaging`, and
- * objects in `@ck/cluster/objects`. The modules under `@ck/cluster/adapters/` connect BullMQ, Socket.IO,
+ * Cron jobs and locks are in `@ck/cluster/jobs`, queues and channels in `@ck/cluster/messaging`,
+ * lists and sets in `@ck/cluster/collections`, and objects in `@ck/cluster/objects`. The modules under `@ck/cluster/adapters/` connect BullMQ, Socket.IO,
  * sessions, rate limiters and caches.
  *
  * @example The parts also work alone

@@ -6,6 +6,7 @@
 import type { Service } from "./member/service.ts";
 import { bullmq } from "./services/bullmq/service.ts";
 import { channels } from "./services/channels/service.ts";
+import { collections } from "./services/collections/service.ts";
 import { jobs } from "./services/jobs/service.ts";
 import { objects } from "./services/objects/service.ts";
 import { queues } from "./services/queues/service.ts";
@@ -16,4 +17,5 @@ export const SERVICES: readonly Service[] = [
   channels,
   objects,
   bullmq,
+  collections,
 ];

@@ -203,7 +203,7 @@ export function runsThroughClients(file: string): boolean {
   return [
     /^adapters\/(better-auth|nestjs-throttler|rate-limiter-flexible)_test/,
     /^adapters\/(calls|express-session|keyv|rate-limit|socket\.io|unstorage)_test/,
-    /\/(jobs\/api\/(acquire|exclusive|if_available)|channels\/api\/channel)_test/,
+    /\/(jobs\/api\/(acquire|exclusive|if_available)|channels\/api\/channel|api\/collections)_test/,
     /\/queues\/api\/(batches|controls|failures|full_member|keys|lookup|oversized|queue)_test/,
     /^cluster\/store\/(?!local_reads|processes|values)\w+_test/,
   ].some((pattern) => pattern.test(file));
@@ -217,7 +217,7 @@ export function isAcceptance(file: string): boolean {
     /^cluster\/acceptance\/(bad_input|callbacks|events|exits|gossip|hooks|messages|moves|protocol)_test/,
     /\/member\/(backup\/backup|operator\/clear|handoff\/(durable|provide)|shutdown\/(successors|votes)|handles\/early_calls)_test/,
     /^cluster\/(cluster|http\/(api|streams)|member\/monitoring\/(metrics\/\w+|inventory\/inventory|status\/status))_test/,
-    /(\/channels\/api\/(channel|faults)|\/queues\/api\/(?!postgres)\w+|^migrate\/migrate)_test/,
+    /(\/channels\/api\/(channel|faults)|\/api\/collections|\/queues\/api\/(?!postgres)\w+|^migrate\/migrate)_test/,
     /\/(jobs\/api|objects\/tests)\/(?!cron|processes|servers)/,
     /^cluster\/store\/((?!processes|values)\w+|memory\/budget)_test/,
   ].some((pattern) => pattern.test(file));

@@ -54,10 +54,6 @@ const WITH_SERVER = {
 
 /** Blocks that another file runs, which finds each by the same string. */
 const ELSEWHERE = [{
-  page: "docs/guides/collections.md",
-  blocks: ["const winners"],
-  file: "tests/collections_test.ts",
-}, {
   page: "docs/guides/live-updates.md",
   blocks: ["// events.ts", "// topics.ts", "Bun.serve(", "new Elysia()", "// bridge.ts"],
   file: "tests/recipes_test.ts",

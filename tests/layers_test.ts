@@ -99,8 +99,10 @@ function mayImport(file: string, { target, typeOnly }) {
     return partOf(file) < 0 || partOf(target) <= partOf(file);
   }
   if (serviceOf(target) && file.startsWith("cluster/")) return MAY_IMPORT_SERVICES.test(file);
-  // A service's public functions take a `Cluster`.
-  if (serviceOf(file) && target === "cluster/cluster.ts") {
+  // A service's public functions take a `Cluster`, and those in its `api` also a client.
+  const isHost = target === "cluster/cluster.ts" ||
+    (target === "cluster/client/client.ts" && file.split("/")[3] === "api");
+  if (serviceOf(file) && isHost) {
     return typeOnly && !/\/(core|engine)\//.test(file);
   }
   return layerOf(target) < layerOf(file) || moduleOf(target) === moduleOf(file);
@@ -198,6 +200,9 @@ describe("imports", () => {
       ["services/a/api/x", "cluster", true],
       ["services/a/api/x", "cluster", false, "import"],
       ["services/a/engine/x", "cluster", false],
+      ["services/a/api/x", "client/client", true],
+      ["services/a/api/x", "client/client", false, "import"],
+      ["services/a/client/x", "client/client", false],
       ["services/a/api/x", "services/a/mod", false],
     ];
     for (const [from, to, isAllowed, keyword = "import type"] of cases) {

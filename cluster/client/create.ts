@@ -1,5 +1,5 @@
-import type { HeldLock } from "../services/jobs/lock_handle.ts";
 import { assertSupportedRuntime } from "../../kit/runtime_version.ts";
+import type { HeldLock } from "../coordination/leaderships.ts";
 import { ClusterError } from "../coordination/errors.ts";
 import { assertKnown } from "../../kit/pure/options.ts";
 import { listed } from "../../kit/pure/words.ts";

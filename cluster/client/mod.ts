@@ -9,7 +9,7 @@ export type { ClientOptions } from "./options.ts";
 export type { Encryption } from "../../kit/secrets.ts";
 export type { ClientStore, ClientStoreOptions } from "./data/types.ts";
 export { UNCHANGED, type UpdateInstruction, withTtl } from "../store/update_results.ts";
-export type { AcquiredLock, HeldLock } from "../services/jobs/lock_handle.ts";
+export type { AcquiredLock } from "../services/jobs/lock_handle.ts";
 export type { ClientExclusiveOptions } from "../services/jobs/client/types.ts";
 export type { ClientObjects } from "../services/objects/client/types.ts";
 export type { ClientQueue } from "../services/queues/client/types.ts";
@@ -30,7 +30,7 @@ export type {
 export { UnrecoverableError } from "../services/queues/worker/unrecoverable_error.ts";
 export type { QueueWorker, Task, TaskHandler, WorkOptions } from "../services/queues/api/types.ts";
 export type { Channel, SubscribeOptions, Subscription } from "../services/channels/api/types.ts";
-export type { Held } from "../coordination/leaderships.ts";
+export type { Held, HeldLock } from "../coordination/leaderships.ts";
 export type { LogFields, Logger } from "../../kit/logger.ts";
 export type { RouteOptions } from "./call.ts";
 export type { FetchOptions } from "./fetch.ts";

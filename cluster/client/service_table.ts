@@ -6,6 +6,7 @@
 import type { ServiceClient } from "../member/client_service.ts";
 import { openBullmq } from "../services/bullmq/client/open.ts";
 import { openChannels } from "../services/channels/client/open.ts";
+import { openCollections } from "../services/collections/client/open.ts";
 import { openLocks } from "../services/jobs/client/open.ts";
 import { openObjects } from "../services/objects/client/open.ts";
 import { openQueues } from "../services/queues/client/open.ts";
@@ -18,6 +19,7 @@ export type ServiceMethods =
 
 export function openServices(client: ServiceClient<never>): ServiceMethods {
   openBullmq(client);
+  openCollections(client);
   return {
     ...openQueues(client),
     ...openLocks(client),

@@ -24,6 +24,16 @@ export interface Held {
   readonly signal: AbortSignal;
 }
 
+/** A lock that is held. Frozen. */
+export interface HeldLock extends Held {
+  /**
+   * Aborts when the holder should finish and release the lock: at a member's SIGTERM or SIGINT, or at
+   * `close()`. It has aborted already if the lock was granted after that. Only `signal` says whether
+   * the lock is lost.
+   */
+  readonly closing: AbortSignal;
+}
+
 /** A task that runs under a leadership until its signal aborts. */
 export type LeaderWork = (partition: number, held: Held) => unknown;
 

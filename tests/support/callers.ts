@@ -6,6 +6,7 @@
 import type { ClusterClient } from "../../cluster/client/mod.ts";
 import type { Cluster } from "../../cluster/cluster.ts";
 import { engineInternalsOf } from "../../cluster/member/internals.ts";
+import * as collections from "../../cluster/services/collections/mod.ts";
 import * as jobs from "../../cluster/services/jobs/mod.ts";
 import * as messaging from "../../cluster/services/messaging.ts";
 
@@ -29,6 +30,22 @@ export function memberOnly(difference: keyof typeof DIFFERENCES): { skip?: strin
 
 function during<T>(member: Cluster, promise: Promise<T>): Promise<T> {
   return engineInternalsOf(member, "test").waiting(promise);
+}
+
+export function lists(
+  member: Cluster,
+  name: string,
+  options?: collections.CollectionOptions,
+): collections.Lists<unknown> {
+  return collections.lists(clients.of?.get(member) ?? member, name, options);
+}
+
+export function sets(
+  member: Cluster,
+  name: string,
+  options?: collections.CollectionOptions,
+): collections.Sets {
+  return collections.sets(clients.of?.get(member) ?? member, name, options);
 }
 
 export function channel(member: Cluster, name: string): messaging.Channel<unknown> {

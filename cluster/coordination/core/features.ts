@@ -145,6 +145,8 @@ const LEVELS = {
 
   /** A partition records its history, and a durable replica is deleted only after a comparison with it. */
   timelines: 9,
+  /** Leaders evaluate the commands of lists and sets. */
+  collections: 9,
   /** Replicas whose disks are full compare their logs without a write, which allows reads. */
   readComparison: 9,
 } as const;

@@ -19,6 +19,7 @@ import { listed } from "../../../kit/pure/words.ts";
 import { pause } from "../../../kit/scheduling/clock_waits.ts";
 import type { StoreContext } from "../../store/caller/member.ts";
 import { fitsMessage, MAX_CHANGE_BYTES } from "../../store/core/change.ts";
+import { isCollectionKey } from "../../store/core/keys.ts";
 import { BATCH_BYTES, batchesOf, bytesOfEntry } from "./batches.ts";
 import {
   type BackupEntry,
@@ -30,7 +31,7 @@ import {
 } from "./format.ts";
 import { gunzipIfNeeded } from "./gzip.ts";
 import { makeRoomForPolicies } from "./policy_room.ts";
-import type { StoredFormats } from "./stored_formats.ts";
+import { restoredEntry, type StoredFormats } from "./stored_formats.ts";
 import { assertNoDirectoryAwaited, type LeaderService } from "./leader_service.ts";
 import type { BackupOptions } from "./types.ts";
 
@@ -215,7 +216,11 @@ export class Restore {
     const { state: { partitions, hash }, data } = this.#context;
     const partitionOf = partitioner(partitions.length, hash as "xxh64");
     const { expiryMs } = data.expiryClock.now(false);
-    const live = entries.filter(([, , expiresAtMs = Infinity]) => expiresAtMs > expiryMs);
+    const live = entries.filter(([, , expiresAtMs = Infinity]) => expiresAtMs > expiryMs)
+      .map(restoredEntry);
+    if (!hasFeature(data, "collections") && live.some(([key]) => isCollectionKey(key))) {
+      throw upgradePending(this.#context.state, "restore lists and sets", "collections");
+    }
     const groups = Map.groupBy(
       live,
       ([key]) => partitionOf(checkedPlacementKey(this.#leaders.formats, key)),

@@ -3,7 +3,13 @@
  *
  * @module
  */
-import { isGrouped, namespaceOf } from "../../store/core/keys.ts";
+import { describeConsumer } from "../../store/core/consumers.ts";
+import {
+  COLLECTIONS,
+  isCollectionKey,
+  isGrouped,
+  serviceNamespaceOf,
+} from "../../store/core/keys.ts";
 import type { BackupEntry } from "./format.ts";
 
 /** The stored format of some of a service's entries. Its functions may throw for a malformed entry. */
@@ -34,17 +40,19 @@ export class StoredFormats {
   placementKeyOf(key: string): string | undefined {
     const end = key.indexOf("\0", 1);
     if (end < 0) return undefined;
-    return isGrouped(key) ? this.#of(key)?.placementKeyOf?.(key) : key.slice(end + 1);
+    return isOfService(key) ? this.#of(key)?.placementKeyOf?.(key) : key.slice(end + 1);
   }
 
   /** Returns `undefined` for a namespace that holds no data of the application. */
   userDataIn(namespace: string): string | undefined {
     if (isGrouped(namespace)) return this.#byNamespace.get(namespace)?.userData;
-    return `the store ${JSON.stringify(namespace.slice(0, -1))}`;
+    return describeConsumer(namespace);
   }
 
   portable(entry: BackupEntry): BackupEntry {
     const [key, text] = entry;
+    // An earlier release would restore it as an entry of a store, but refuses an unknown group.
+    if (isCollectionKey(key)) return withKey(entry, COLLECTIONS + key);
     const portable = this.#of(key)?.portable?.(key, text) ?? text;
     return portable === text ? entry : [key, portable];
   }
@@ -60,6 +68,20 @@ export class StoredFormats {
   }
 
   #of(key: string): StoredFormat | undefined {
-    return isGrouped(key) ? this.#byNamespace.get(namespaceOf(key)) : undefined;
+    return isOfService(key) ? this.#byNamespace.get(serviceNamespaceOf(key)) : undefined;
   }
+}
+
+/** The entry that a restore writes for one of a backup. */
+export function restoredEntry(entry: BackupEntry): BackupEntry {
+  const key = entry[0].startsWith(COLLECTIONS) ? entry[0].slice(COLLECTIONS.length) : "";
+  return isCollectionKey(key) ? withKey(entry, key) : entry;
+}
+
+function withKey([, ...rest]: BackupEntry, key: string): BackupEntry {
+  return [key, ...rest];
+}
+
+function isOfService(key: string): boolean {
+  return isGrouped(key) || isCollectionKey(key);
 }

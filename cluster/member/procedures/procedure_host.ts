@@ -10,7 +10,7 @@ import { detached } from "../../../kit/context.ts";
 import { runStep } from "../../../kit/faults.ts";
 import { pauseAtMost } from "../../../kit/scheduling/clock_waits.ts";
 import type { StoreContext } from "../../store/caller/member.ts";
-import { namespaceOf } from "../../store/core/keys.ts";
+import { namespaceOf, serviceNamespaceOf } from "../../store/core/keys.ts";
 import type { Operation } from "../../store/core/operation.ts";
 import type { Procedure } from "../../store/core/procedure.ts";
 import type { PartitionLeader } from "../../store/server/partition_leader.ts";
@@ -202,5 +202,9 @@ export class ProcedureHost<T extends Hosted> {
 }
 
 function hasEntries(leader: PartitionLeader | undefined, { group }: ProcedureKind): boolean {
-  return (leader?.replica.entries.tableOf(group)?.size ?? 0) > 0;
+  const namespace = namespaceOf(group);
+  return leader !== undefined &&
+    leader.replica.entries.tables.values().some(({ prefix, size }) =>
+      size > 0 && serviceNamespaceOf(prefix) === namespace
+    );
 }

@@ -4,8 +4,7 @@
  * @module
  */
 import type { MemberContext } from "../../coordination/member_context.ts";
-import { MAX_TTL_MS } from "../../store/caller/arguments.ts";
-import type { Operation } from "../../store/core/operation.ts";
+import { MAX_TTL_MS, type Operation } from "../../store/core/operation.ts";
 import type { CallStats } from "../../store/stats.ts";
 import { END_CURSOR } from "../../store/table/table.ts";
 import { MAX_VALUE_LENGTH } from "../../store/values.ts";

@@ -3,7 +3,7 @@ import { assertEquals } from "@std/assert";
 import { describe, it } from "node:test";
 import { encodeCommand } from "../../services/queues/core/commands.ts";
 import { queueSubjectOf } from "../../services/queues/relay.ts";
-import { MAX_TTL_MS } from "../../store/caller/arguments.ts";
+import { MAX_TTL_MS } from "../../store/core/operation.ts";
 import { TASKS } from "../../store/core/keys.ts";
 import { operation } from "../../store/core/operation.ts";
 import { NEEDS_BUDGET } from "../../store/core/procedure.ts";

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { Held } from "../../coordination/leaderships.ts";
+import type { Held, HeldLock } from "../../coordination/leaderships.ts";
 import type { CallOptions } from "../../../kit/calls.ts";
 import { assertBoolean, assertFunction } from "../../../kit/pure/arguments.ts";
 import { misuse } from "../../../kit/pure/options.ts";
@@ -14,16 +14,6 @@ export const ACTION = "take a lock";
 
 /** The options that members and clients have in common. */
 export type LockOptions = CallOptions & { readonly ifAvailable?: boolean | undefined };
-
-/** A lock that is held. Frozen. */
-export interface HeldLock extends Held {
-  /**
-   * Aborts when the holder should finish and release the lock: at a member's SIGTERM or SIGINT, or at
-   * `close()`. It has aborted already if the lock was granted after that. Only `signal` says whether
-   * the lock is lost.
-   */
-  readonly closing: AbortSignal;
-}
 
 /** A lock from `acquire()`. Its `signal` aborts when it is lost or released, and its disposal releases it. Frozen. */
 export interface AcquiredLock extends HeldLock, AsyncDisposable {

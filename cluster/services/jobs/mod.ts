@@ -4,7 +4,8 @@
  * @module
  */
 export { acquire } from "./api/acquire.ts";
-export type { AcquiredLock, HeldLock } from "./lock_handle.ts";
+export type { AcquiredLock } from "./lock_handle.ts";
+export type { HeldLock } from "../../coordination/leaderships.ts";
 export { coordinator, type RunCoordinator } from "./api/coordinator.ts";
 export type { JobStats } from "./core/runs.ts";
 export { elect } from "./api/elect.ts";

@@ -7,13 +7,12 @@ import { misuse } from "../../../kit/pure/options.ts";
 import { patternWarningOf } from "../../../kit/pure/words.ts";
 import type { Engine } from "../../coordination/engine.ts";
 import type { ComponentKey } from "../../coordination/components.ts";
+import { MAX_TTL_MS } from "../core/operation.ts";
 import type { StoreOptions } from "../types.ts";
 
 const STORE_WARNINGS: ComponentKey<Set<string>> = { name: "store warnings" };
 
 const MAX_WARNINGS = 256;
-/** A hundred years. Expiry times must be valid dates. */
-export const MAX_TTL_MS: number = 100 * 365 * 86_400_000;
 
 export function invalid(rule: string, value: unknown, Type: ErrorConstructor = TypeError): never {
   throw new Type(misuse("use a store", rule, String(value).slice(0, 80)));

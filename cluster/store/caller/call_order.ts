@@ -7,7 +7,8 @@
  *
  * @module
  */
-import { isSwap, operation } from "../core/operation.ts";
+import { isSwap, type Operation, operation } from "../core/operation.ts";
+import { HAS_PAGES } from "../core/procedure.ts";
 import type { Call } from "./call.ts";
 import { KeyIndex } from "./key_index.ts";
 
@@ -206,17 +207,22 @@ function setHeld(calls: KeyCalls, call: Call, isHeld: boolean): void {
 }
 
 function isWrite({ operation: { type } }: Call): boolean {
-  return type !== "get" && type !== "read";
+  return !isUnloggedRead(type) && type !== "read";
+}
+
+function isUnloggedRead(type: Operation["type"]): boolean {
+  return type === "get" || type === "query";
 }
 
 /** Whether a later write may be sent behind this call. An update takes two requests. */
-function isPipelined({ operation: { type } }: Call): boolean {
-  return type !== "get" && type !== "reserve" && !isSwap(type);
+function isPipelined({ operation: { type, argument } }: Call): boolean {
+  if (type === "call") return argument !== HAS_PAGES;
+  return !isUnloggedRead(type) && type !== "reserve" && !isSwap(type);
 }
 
 /** A write does not run beside an earlier `get`, whose retry would see it. */
 function runTogether(earlier: Call, later: Call): boolean {
   const { type } = later.operation;
-  if (type === "get") return earlier.operation.type === "get";
+  if (isUnloggedRead(type)) return isUnloggedRead(earlier.operation.type);
   return isPipelined(earlier) && (type === "reserve" || isPipelined(later));
 }

@@ -24,6 +24,8 @@ import {
   type Result,
   valueOfRead,
 } from "../core/operation.ts";
+import { isGrouped } from "../core/keys.ts";
+import { HAS_PAGES } from "../core/procedure.ts";
 import { defaultMaxDataBytes } from "../memory/default_budget.ts";
 import type { DataPlane } from "../server/data_plane.ts";
 import { Call, CallList, type CallSettings, type ResultHandler, type Served } from "./call.ts";
@@ -305,8 +307,9 @@ export class StoreCaller {
     }
     if (writes(operation)) call.openWrites++;
     const isOrdered = call.keyCalls === undefined
-      ? operation.type === "clear"
-      : operation.type !== "get";
+      ? operation.type === "clear" ||
+        (operation.type === "call" && operation.argument === HAS_PAGES)
+      : !isRead(operation.type);
     if (isOrdered && hasFeature(this.#data, "callOrder")) operation.stamp = this.#stampOf(call);
     if (operation.type === "claim" && hasFeature(this.#data, "requestOrder")) {
       const epoch = this.#state.partitions[call.partition]?.leader?.epoch ?? 0;
@@ -360,10 +363,10 @@ export class StoreCaller {
       ) this.#unfenced.delete(partition);
       if (this.#timeout?.partition === partition) this.#timeout = undefined;
       const length = (result.result === undefined ? operation.text : result.result)?.length ?? 0;
-      // A call's response is mostly data that its stored result lacks.
+      // The response to a queue's call is mostly data that its stored result lacks.
       if (
         length > LARGE_RESULT_LENGTH && hasFeature(this.#data, "storedResults") &&
-        operation.type !== "call"
+        (operation.type !== "call" || !isGrouped(operation.key))
       ) {
         this.#unacknowledged.set(partition, call.sequence);
       }

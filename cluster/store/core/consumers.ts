@@ -8,10 +8,13 @@ import {
   ALARMS,
   BULLMQ,
   CLAIMS,
+  COLLECTION_ITEM,
+  isCollectionKey,
   isGrouped,
   JOBS_GROUP,
   namespaceOf,
   queueOf,
+  SET_PREFIX,
   TASK_RATES,
   TASK_RESULTS,
   TASK_STATES,
@@ -101,10 +104,20 @@ export function managedConsumerOf(namespace: string): ManagedConsumer | undefine
   return MANAGED_CONSUMERS.find((consumer) => consumer.namespace === namespace);
 }
 
+/** What a large set's item takes in its leader's index, or 0. Every replica counts it, as any may come to lead. */
+export function orderBytesOf(namespace: string, key: string): number {
+  const isItem = namespace.startsWith(SET_PREFIX) && key[namespace.length] === COLLECTION_ITEM;
+  return isItem ? 64 + key.length : 0;
+}
+
 /** Names a consumer for an operator. */
 export function describeConsumer(consumer: string): string {
   if (consumer.startsWith(QUEUE_CONSUMER)) {
     return `the queue ${JSON.stringify(consumer.slice(QUEUE_CONSUMER.length))}`;
+  }
+  if (isCollectionKey(consumer)) {
+    const end = consumer.indexOf(":");
+    return `the ${consumer.slice(1, end)}s ${JSON.stringify(consumer.slice(end + 1, -1))}`;
   }
   const managed = managedConsumerOf(consumer);
   if (managed !== undefined) return `${managed.name}'s queues`;

@@ -1,8 +1,8 @@
 import type { KeyHash } from "../table/hash.ts";
 import { Table } from "../table/table.ts";
 import { KEEP_VALUE, type Write } from "./change.ts";
-import { managedConsumerOf, NAMESPACE_RULES } from "./consumers.ts";
-import { isGrouped, namespaceOf } from "./keys.ts";
+import { managedConsumerOf, NAMESPACE_RULES, orderBytesOf } from "./consumers.ts";
+import { isCollectionKey, isGrouped, namespaceOf } from "./keys.ts";
 import { KindSizes } from "./kind_sizes.ts";
 import { ABSENT, type Value } from "./operation.ts";
 import { PointInTime } from "./point_in_time.ts";
@@ -27,6 +27,8 @@ export class Entries {
   readonly #usage: Usage;
   /** Each table of a managed consumer has counters for its queues. */
   readonly #managedBytes = new Map<Table, QueueBytes>();
+  /** For each table of sets, what their indexes take. */
+  readonly #orderBytes = new WeakMap<Table, number>();
   readonly #hash: KeyHash;
   readonly #views = new Set<PointInTime>();
   #lastTable: Table | undefined;
@@ -47,12 +49,12 @@ export class Entries {
   /** The bytes that eviction cannot free. */
   get pinnedBytes(): number {
     return this.tables.values().filter(({ prefix }) => !this.#usage.isEvictable(prefix))
-      .reduce((sum, table) => sum + bytesOf(table), this.#indexBytes);
+      .reduce((sum, table) => sum + this.#bytesOf(table), this.#indexBytes);
   }
 
   bytesOf(namespace: string): number {
     const table = this.tables.get(namespace);
-    return table === undefined ? 0 : bytesOf(table);
+    return table === undefined ? 0 : this.#bytesOf(table);
   }
 
   bytesOfQueue(queue: string): number {
@@ -164,7 +166,10 @@ export class Entries {
       const addedBytes = table.bytes - bytes;
       if (table.size !== size) this.#index(table.prefix, key, table.size - size, addedBytes);
       else if (addedBytes !== 0) this.kinds.add(table.prefix, key, addedBytes, 0, 0);
-    } else if (table.size !== size) this.prefixIndexes.update(table, key, table.size > size);
+    } else if (table.size !== size) {
+      this.prefixIndexes.update(table, key, table.size > size);
+      if (isCollectionKey(key)) this.#countOrder(table, key, table.size - size);
+    }
     if (table.size > 0) return;
     this.tables.delete(table.prefix);
     this.#lastTable = undefined;
@@ -172,7 +177,7 @@ export class Entries {
   }
 
   clear(): void {
-    for (const table of this.tables.values()) this.#usage.add(table.prefix, -bytesOf(table));
+    for (const table of this.tables.values()) this.#usage.add(table.prefix, -this.#bytesOf(table));
     this.#addIndexBytes(-this.#indexBytes);
     this.queueBytes.clear();
     for (const table of this.#managedBytes.keys()) this.#closeManaged(table);
@@ -189,6 +194,21 @@ export class Entries {
     this.tables.set(table.prefix, table);
     this.#addIndexBytes(TABLE_OVERHEAD_BYTES);
     return table;
+  }
+
+  /** What a table counts for its namespace. */
+  #bytesOf(table: Table): number {
+    const { prefix, bytes, size } = table;
+    return bytes + size * (managedConsumerOf(prefix)?.indexBytes ?? 0) +
+      (this.#orderBytes.get(table) ?? 0);
+  }
+
+  /** @param sign 1 for a new key, -1 for a deleted one. */
+  #countOrder(table: Table, key: string, sign: number): void {
+    const bytes = sign * orderBytesOf(table.prefix, key);
+    if (bytes === 0) return;
+    this.#orderBytes.set(table, (this.#orderBytes.get(table) ?? 0) + bytes);
+    this.#usage.add(table.prefix, bytes);
   }
 
   #openManaged(table: Table): void {
@@ -223,11 +243,6 @@ export class Entries {
     this.#indexBytes += bytes;
     this.#usage.entryBytes += bytes;
   }
-}
-
-/** What a table counts for its namespace. */
-function bytesOf({ prefix, bytes, size }: Table): number {
-  return bytes + size * (managedConsumerOf(prefix)?.indexBytes ?? 0);
 }
 
 function valueAt(table: Table, slot: number): Value {

@@ -3,7 +3,7 @@ import { claimOf, claimWrite, isRevoked, NEW_TOKEN } from "./claims.ts";
 import { isNamed } from "./deduplication.ts";
 import { current, evaluate, grows, type Now, type Outcome, pageOf } from "./evaluate.ts";
 import { KeyQueues } from "./key_queues.ts";
-import { CLAIMS, namespaceOf } from "./keys.ts";
+import { CLAIMS, isGrouped, serviceNamespaceOf } from "./keys.ts";
 import type { LogTail } from "./log_tail.ts";
 import {
   ABSENT,
@@ -105,7 +105,7 @@ export class Executor<Caller> {
   }
 
   procedureOf(key: string): Procedure | undefined {
-    return this.procedures.get(namespaceOf(key));
+    return this.procedures.get(serviceNamespaceOf(key));
   }
 
   execute(input: ClientRequest<Caller>, now: Now): void {
@@ -126,7 +126,7 @@ export class Executor<Caller> {
       if (procedure === undefined) return this.#refuseUntilReady(caller);
       if (type === "query") {
         const result = done(procedure.query(input.operation, now));
-        return this.#respondToRead(caller, result, this.#uncommitted(this.#lastCallIndex));
+        return this.#respondToRead(caller, result, this.#uncommitted(this.#revealedIndex(key)));
       }
     }
     if (request === undefined) return this.#respond(caller, REFUSED.unsupported, 0);
@@ -275,6 +275,11 @@ export class Executor<Caller> {
     this.resume(this.queues.release(CLAIMS + key), now);
   }
 
+  /** The last change on which a procedure's result may depend. Expiry and `clear` change a collection's key too. */
+  #revealedIndex(key: string): number {
+    return Math.max(this.#lastCallIndex, isGrouped(key) ? 0 : this.#tail.pendingIndex(key));
+  }
+
   #uncommitted(index: number): number {
     return index > this.#tail.replica.log.commitIndex ? index : 0;
   }
@@ -300,7 +305,7 @@ export class Executor<Caller> {
       return this.#respondUnlogged(
         caller,
         this.#responseTo(operation, result),
-        this.#lastCallIndex,
+        this.#revealedIndex(key),
       );
     }
     const { position, epoch } = this.#tail.append(writes, now.monotonicMs, request, result);
@@ -319,7 +324,7 @@ export class Executor<Caller> {
     } catch (error) {
       thrown = { error };
     }
-    this.procedures.delete(namespaceOf(operation.key));
+    this.procedures.delete(serviceNamespaceOf(operation.key));
     return { writes: [], result: procedure.abort(operation, thrown) };
   }
 

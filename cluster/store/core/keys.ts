@@ -48,6 +48,28 @@ export function kindPrefixesOf(kind: string): { storage: string; alarms: string 
   return { storage: `${OBJECTS_NAMESPACE},${name},`, alarms: `${ALARMS}[${name},` };
 }
 
+/**
+ * The lists or sets of one name are kept as a store whose name has such a prefix. They thus have its
+ * policy, its share of the budget and its scans.
+ */
+export const LIST_PREFIX = "\x01list:";
+export const SET_PREFIX = "\x01set:";
+/** After its namespace, the key of a large collection's item begins with this. */
+export const COLLECTION_ITEM = "i";
+/** The group under which the procedure and the stored format of all collections are known. */
+export const COLLECTIONS: string = /* @__PURE__ */ groupOf("collections");
+const COLLECTIONS_NAMESPACE = /* @__PURE__ */ namespaceOf(COLLECTIONS);
+
+/** Whether a key, a namespace or the name of a store belongs to lists or sets. */
+export function isCollectionKey(key: string): boolean {
+  return key.charCodeAt(0) === 1 && (key.startsWith(LIST_PREFIX) || key.startsWith(SET_PREFIX));
+}
+
+/** The namespace under which the service of a key has its procedure and its stored format. */
+export function serviceNamespaceOf(key: string): string {
+  return isCollectionKey(key) ? COLLECTIONS_NAMESPACE : namespaceOf(key);
+}
+
 /** The group of the claims of `getOrSet`. */
 export const CLAIMS: string = /* @__PURE__ */ groupOf("claims");
 

@@ -20,6 +20,8 @@ export class LogTail {
   readonly replica: Replica;
   /** No later change adds a claim. */
   lastClaimIndex: number;
+  /** Gets each key that an appended change deletes. */
+  onDelete: ((key: string) => void) | undefined;
   readonly #epoch: number;
   readonly #keys = new Map<string, PendingKey>();
   readonly #requests = new Map<string, Change>();
@@ -113,6 +115,9 @@ export class LogTail {
     const timeMs = this.logicalTimeMs(nowMs);
     const change = new Change(position, this.#epoch, timeMs, writes, request, result);
     this.replica.put(change);
+    if (this.onDelete !== undefined) {
+      for (const write of writes) if (write[1] === null) this.onDelete(write[0]);
+    }
     return change;
   }
 

@@ -34,7 +34,7 @@ export const OPERATIONS = [
   "unclaim",
   /** Changes nothing but the client's `oldest`, which frees its stored results. */
   "acknowledge",
-  /** A change that the leader's `Procedure` evaluates. `argument` is 0 or `NEEDS_BUDGET`. */
+  /** A change that the leader's `Procedure` evaluates. `argument` is 0, `NEEDS_BUDGET` or `HAS_PAGES`. */
   "call",
   /** A read that the leader's `Procedure` evaluates. */
   "query",
@@ -49,6 +49,9 @@ export const OPERATIONS = [
   /** A `swap` that also replaces the TTL of an existing key, from protocol 8 on. */
   "swapWithTtl",
 ] as const;
+
+/** A hundred years. Expiry times must be valid dates. */
+export const MAX_TTL_MS: number = 100 * 365 * 86_400_000;
 
 /** Makes a `survey` return no entries, and leave every partition in which a `clear` may have work. */
 export const FOR_CLEAR = 1;

@@ -9,6 +9,8 @@ import type { Operation } from "./operation.ts";
 
 /** The `argument` of a `call` that a full member refuses. The procedure must bound what other calls add. */
 export const NEEDS_BUDGET = 1;
+/** The `argument` of a `call` that its sender may have to continue, so no later call is pipelined behind it. */
+export const HAS_PAGES = 2;
 
 /** Evaluates `call` and `query` on one leader, against the end of its log. */
 export interface Procedure {

@@ -8,7 +8,7 @@ import { Envelope } from "../wire/methods.ts";
 import { hasFeature } from "../../coordination/core/features.ts";
 import { isOnStandInDirectory } from "../../coordination/core/replicas/displaced.ts";
 import { type Callback, NoResponseError } from "../../../transport/rpc/method.ts";
-import { namespaceOf } from "../core/keys.ts";
+import { serviceNamespaceOf } from "../core/keys.ts";
 import type { ReplicaRequest, ReplicaResponse } from "../core/messages.ts";
 import {
   ABSENT,
@@ -135,7 +135,7 @@ export class Router {
     if (leader !== undefined) {
       const isCall = operation.type === "call" || operation.type === "query";
       if (isCall && leader.core.executor.procedureOf(operation.key) === undefined) {
-        this.#host.onLeader(partition, namespaceOf(operation.key));
+        this.#host.onLeader(partition, serviceNamespaceOf(operation.key));
       }
       // A handoff has begun its last flush, which this write would miss.
       if (

@@ -1,6 +1,6 @@
 import type { Cluster } from "../../../cluster.ts";
 import type { CallOptions } from "../../../../kit/calls.ts";
-import type { HeldLock } from "../lock_handle.ts";
+import type { HeldLock } from "../../../coordination/leaderships.ts";
 import { locksOf } from "./session_tickets.ts";
 
 /** Options of {@link exclusive} and `acquire`. */

@@ -133,6 +133,13 @@ describe("a comparison of histories", () => {
     assertEquals(hasCommit(fork, write(own, 0).lastWrite), false);
   });
 
+  it("settles a tail up to the replica's own fork", () => {
+    const own = loaded(write(first(), 1, { commits: false })), [change] = tailOf(own);
+    const leader = restarted(own);
+    lead(own, { minInSync: 2 });
+    assert(settlesChange(forkOf(own, leader), change));
+  });
+
   it("finds a commit that has replaced the tail from which the leader forked", () => {
     const own = first(1), disk = write(loaded(own), 5, { commits: false });
     lead(own);

@@ -1,0 +1,94 @@
+import type { ClusterClient } from "../../../client/client.ts";
+import type { Cluster } from "../../../cluster.ts";
+import { LIST_PREFIX } from "../../../store/core/keys.ts";
+import { jsonRule } from "../../../store/value_limits.ts";
+import { decodeValue, encodeStored, MAX_VALUE_LENGTH } from "../../../store/values.ts";
+import {
+  checkedCount,
+  checkedItems,
+  checkOptions,
+  COMMON_METHODS,
+  Handle,
+  invalid,
+  NO_OPTIONS,
+} from "./handle.ts";
+import type { CollectionOptions, Lists } from "./types.ts";
+
+const PUSH_OPTIONS = ["maxLength", "ttlMs", "id", "signal"];
+const RANGE_OPTIONS = ["start", "limit", "reverse", "signal"];
+const ID_OPTIONS = ["id", "signal"];
+
+/**
+ * The lists of one name, each under its own key. Every call is atomic and linearizable, and the calls
+ * of a key keep their order. A name refers to the same lists on every member and client.
+ *
+ * @example Usage
+ * ```ts
+ * import { Cluster, memory } from "@ck/cluster";
+ * import { lists } from "@ck/cluster/collections";
+ * import { assertEquals } from "@std/assert";
+ *
+ * await using cluster = await Cluster.join({ coordination: memory() });
+ * const inbox = lists<string>(cluster, "inbox");
+ *
+ * assertEquals(await inbox.push("ada", ["a", "b", "c"], { maxLength: 2 }), 2);
+ * assertEquals(await inbox.range("ada"), ["b", "c"]);
+ * assertEquals(await inbox.shift("ada", 1), ["b"]);
+ * ```
+ *
+ * @param host A member, or a client that has the secret.
+ * @param name 1 to 128 characters. Sets and stores of the same name are separate.
+ * @throws {TypeError | RangeError} When an argument is wrong.
+ * @throws {ClusterError} `noAgreement` with `gossip()`.
+ */
+export function lists<T = unknown>(
+  host: Cluster | ClusterClient,
+  name: string,
+  options?: CollectionOptions,
+): Lists<T> {
+  const handle = new Handle(host, LIST_PREFIX, name, options);
+  const sizeRule = () => jsonRule(`push to ${handle.subject}`, "an item", MAX_VALUE_LENGTH);
+  const encode = (item: T) =>
+    item === undefined
+      ? invalid("an item must not be undefined", item)
+      : encodeStored(item, handle.context, MAX_VALUE_LENGTH, sizeRule);
+  const decode = (result: string) =>
+    result === "" ? [] : result.split("\n").map((text) => decodeValue(text) as T);
+  const methods: Lists<T> = {
+    ...handle.commonMethods,
+    async push(key, items, options = NO_OPTIONS) {
+      checkOptions(options, PUSH_OPTIONS);
+      const { maxLength } = options;
+      const command = {
+        type: "push",
+        items: Array.from(checkedItems(items), encode),
+        maxLength: maxLength === undefined ? undefined : checkedCount("maxLength", maxLength, 1),
+        ttlMs: handle.ttlOf(options),
+      } as const;
+      return await handle.run(key, command, options, Number);
+    },
+    async shift(key, count, options = NO_OPTIONS) {
+      checkOptions(options, ID_OPTIONS);
+      const command = { type: "shift", count: checkedCount("count", count) } as const;
+      return await handle.run(key, command, options, decode);
+    },
+    async range(key, options = NO_OPTIONS) {
+      checkOptions(options, RANGE_OPTIONS);
+      const { start = 0, limit = Infinity, reverse } = options;
+      const command = {
+        type: "slice",
+        start: checkedCount("start", start),
+        limit: checkedCount("limit", limit),
+        reverse,
+      } as const;
+      return await handle.run(key, command, options, decode);
+    },
+    async drop(key, count, options = NO_OPTIONS) {
+      checkOptions(options, ID_OPTIONS);
+      const command = { type: "drop", count: checkedCount("count", count) } as const;
+      return await handle.run(key, command, options, Number);
+    },
+  };
+  const positions = { ...COMMON_METHODS, push: 2, shift: 2, range: 1, drop: 2 };
+  return Object.freeze(handle.internals.early?.wrap(methods, positions, ["push"]) ?? methods);
+}

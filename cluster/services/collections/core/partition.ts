@@ -1,0 +1,211 @@
+/**
+ * The collections of one partition, as its leader evaluates them against the end of its log.
+ *
+ * @module
+ */
+import { KEEP_VALUE, type Write, writeOf } from "../../../store/core/change.ts";
+import { current, type Now, type Outcome } from "../../../store/core/evaluate.ts";
+import { isCollectionKey } from "../../../store/core/keys.ts";
+import type { LogTail } from "../../../store/core/log_tail.ts";
+import type { Operation } from "../../../store/core/operation.ts";
+import { Body, type BodyPlace, type Collection, type Inline, type Read } from "./collection.ts";
+import {
+  type Command,
+  FAILURES,
+  isQuery,
+  type ListCommand,
+  parseCommand,
+  type SetCommand,
+} from "./commands.ts";
+import { executeOnList, growthOfPush, InlineList, type List, ListBody } from "./list.ts";
+import {
+  type BodyRef,
+  hasBody,
+  isOfSet,
+  MAX_INLINE_ITEMS,
+  MAX_INLINE_LENGTH,
+  parseItemKey,
+} from "./records.ts";
+import { executeOnSet, InlineSet, type ScoredSet, SetBody } from "./set.ts";
+
+/** The entries that a load visits before it yields. */
+const SLICE_ENTRIES = 512;
+/** Indexing an item takes about as long as visiting this many entries. */
+const ITEM_WORK = 3;
+/** While memory is full, capped pushes may add this much to a partition beyond what they drop. */
+export const MAX_OVERDRAFT: number = 256 * 1024;
+
+/** Keeps the bodies of a partition's large collections, and finds their garbage. */
+export class Collections {
+  /** The bodies that may have garbage. */
+  readonly #littered = new Set<Body>();
+  readonly #tail: LogTail;
+  readonly #read: Read;
+  readonly #onGarbage: () => void;
+  /** By the key of their header. */
+  readonly #bodies = new Map<string, Body>();
+  /** No stored item has a later one. */
+  #lastBody = 0;
+  #overdraft = 0;
+
+  /** @param onGarbage Called within a step of the leader, when {@link takeGarbage} has new work. */
+  constructor(tail: LogTail, onGarbage: () => void) {
+    this.#tail = tail;
+    this.#read = (key) => tail.get(key).text;
+    this.#onGarbage = onGarbage;
+    // Expiry and `clear` delete headers as they do any entry of a store.
+    tail.onDelete = (key) => {
+      const body = this.#bodies.get(key);
+      if (body === undefined) return;
+      this.#bodies.delete(key);
+      body.isDeleted = true;
+      this.#noteGarbage(body);
+    };
+  }
+
+  /** Indexes the committed items, and yields the work of each slice. Only headers may change meanwhile. */
+  *load(): Generator<number> {
+    const found = new Map<string, Body>();
+    for (const table of [...this.#tail.replica.entries.tables.values()]) {
+      if (!isCollectionKey(table.prefix)) continue;
+      // A deletion moves the last entry into its slot, so a walk from the end misses none.
+      for (let end = table.size; end > 0; end = Math.min(end, table.size)) {
+        let work = 0;
+        for (const start = Math.max(0, end - SLICE_ENTRIES); end > start; work++) {
+          const item = parseItemKey(table.keyAt(--end));
+          if (item === undefined) continue;
+          const id = `${item.body} ${item.headerKey}`;
+          if (!found.has(id)) found.set(id, this.#newBody(item.headerKey, item.body));
+          found.get(id)!.load(item.name, isOfSet(table.prefix) ? table.textAt(end) : "");
+          work += ITEM_WORK;
+        }
+        yield work;
+      }
+    }
+    for (const body of found.values()) {
+      const header = this.#read(body.headerKey);
+      if (header !== null && bodyIn(header) === body.number) this.#adopt(body, header);
+      else body.isDeleted = true;
+      this.#noteGarbage(body);
+      yield ITEM_WORK;
+    }
+  }
+
+  /** Returns some keys that must be deleted, and forgets them. None is ever written again. */
+  takeGarbage(): readonly string[] {
+    const keys: string[] = [];
+    for (const body of this.#littered) {
+      keys.push(...body.takeGarbage());
+      if (!body.hasGarbage) this.#littered.delete(body);
+      if (keys.length >= SLICE_ENTRIES / 2) break;
+    }
+    return keys;
+  }
+
+  /** Whether a call takes more memory. A capped push into a full list does not, within a bound. */
+  grows({ key, text }: Operation): boolean {
+    const command = commandOf(key, text);
+    if (command?.type !== "add" && command?.type !== "push") return false;
+    const collection: Collection = this.#open(key, this.#read(key));
+    if (command.type === "add") {
+      return command.items.some((item) => (collection as ScoredSet).scoreOf(item) === undefined);
+    }
+    const growth = growthOfPush(collection as List, command);
+    if (growth > 0 && this.#overdraft + growth > MAX_OVERDRAFT) return true;
+    this.#overdraft += growth;
+    return false;
+  }
+
+  query({ key, text }: Operation, now: Now): string {
+    const command = commandOf(key, text);
+    if (command === undefined || !isQuery(command.type)) return FAILURES.malformed;
+    return execute(key, this.#open(key, current(this.#tail, key, now).text), command, []);
+  }
+
+  /** The outcome must be appended, or this object is of no further use. */
+  call({ key, text }: Operation, now: Now, isFull: boolean): Outcome {
+    const command = commandOf(key, text);
+    if (command === undefined || isQuery(command.type)) {
+      return { writes: [], result: FAILURES.malformed };
+    }
+    if (!isFull) this.#overdraft = 0;
+    const old = current(this.#tail, key, now);
+    const writes: Write[] = [];
+    const collection = this.#open(key, old.text);
+    const result = execute(key, collection, command, writes);
+    if (command.type === "delete" || collection.size === 0) {
+      if (old.text !== null) writes.push([key, null]);
+      return { writes, result, mayGoUnlogged: true };
+    }
+    const ttlMs = "ttlMs" in command ? command.ttlMs : undefined;
+    const expiresAtMs = ttlMs === undefined ? old.expiresAtMs : now.wallMs + (ttlMs || Infinity);
+    const header = this.#headerOf(key, collection, writes);
+    if (header !== old.text) writes.push(writeOf(key, header, expiresAtMs));
+    else if (expiresAtMs !== old.expiresAtMs) writes.push(writeOf(key, KEEP_VALUE, expiresAtMs));
+    return { writes, result, mayGoUnlogged: true };
+  }
+
+  #open(key: string, header: string | null): Inline | Body {
+    if (header === null || !hasBody(header)) {
+      return isOfSet(key) ? new InlineSet(header) : new InlineList(header);
+    }
+    // Files that were salvaged in part may have a header without items.
+    return this.#bodies.get(key) ?? this.#adopt(this.#newBody(key, bodyIn(header)!), header);
+  }
+
+  /** Gives a collection a body once it has outgrown its header. */
+  #headerOf(key: string, collection: Inline | Body, writes: Write[]): string {
+    if (collection instanceof Body) {
+      this.#noteGarbage(collection);
+      return collection.header;
+    }
+    const header = collection.size <= MAX_INLINE_ITEMS ? collection.header : undefined;
+    if (header !== undefined && header.length <= MAX_INLINE_LENGTH) return header;
+    const body = collection.moveTo(this.#placeOf(key, this.#lastBody + 1), writes);
+    this.#bodies.set(key, body);
+    return body.header;
+  }
+
+  #placeOf(headerKey: string, body: number): BodyPlace {
+    this.#lastBody = Math.max(this.#lastBody, body);
+    return { headerKey, body, read: this.#read };
+  }
+
+  #newBody(headerKey: string, number: number): Body {
+    const place = this.#placeOf(headerKey, number);
+    return isOfSet(headerKey) ? new SetBody(place) : new ListBody(place);
+  }
+
+  #adopt(body: Body, header: string): Body {
+    body.adopt(header);
+    this.#bodies.set(body.headerKey, body);
+    return body;
+  }
+
+  #noteGarbage(body: Body): void {
+    if (!body.hasGarbage) return;
+    this.#littered.add(body);
+    this.#onGarbage();
+  }
+}
+
+function commandOf(key: string, text: string | null): Command | undefined {
+  return parseCommand(text ?? "", isOfSet(key) ? "set" : "list");
+}
+
+function bodyIn(header: string): number | undefined {
+  return hasBody(header) ? (JSON.parse(header) as BodyRef).body : undefined;
+}
+
+function execute(
+  key: string,
+  collection: Collection,
+  command: Command,
+  writes: Write[],
+): string {
+  const { type } = command;
+  if (type === "size" || type === "delete" || type === "touch") return String(collection.size);
+  return isOfSet(key)
+    ? executeOnSet(collection as ScoredSet, command as SetCommand, writes)
+    : executeOnList(collection as List, command as ListCommand, writes);
+}

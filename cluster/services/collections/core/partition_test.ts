@@ -1,0 +1,308 @@
+// @ts-nocheck: test code
+import { assert, assertEquals } from "@std/assert";
+import fc from "fast-check";
+import { describe, it } from "node:test";
+import { operation } from "../../../store/core/operation.ts";
+import { LIST, SET, TestPartition } from "./_harness.ts";
+import { FAILURES, MAX_CALL_ITEMS, parseCommand, REMOVAL_PAGE } from "./commands.ts";
+import { MAX_OVERDRAFT } from "./partition.ts";
+import { headerKeyOf, itemPrefixOf, parseItemKey, placementKeyOf } from "./records.ts";
+
+const range = (count, from = 0) => Array.from({ length: count }, (_, i) => String(from + i));
+const optional = (value) => fc.option(value, { nil: undefined, freq: 2 });
+const command = (type, fields = {}) => fc.record({ type: fc.constant(type), ...fields });
+/** Around the sizes at which a collection gets a body, a block splits and a drop leaves garbage. */
+const amount = fc.oneof(fc.nat(3), fc.integer({ min: 30, max: 35 }), fc.nat(700));
+const ttlMs = optional(fc.nat(3));
+const common = [
+  command("size"),
+  command("delete"),
+  command("touch", { ttlMs }),
+  ...["failOver", "sweep", "tick", "clear"].map((type) => command(type)),
+];
+
+/** Runs steps beside a model, which gets the items as an array and returns the result. */
+function check(key, steps, model) {
+  const partition = new TestPartition();
+  let items = [], deadlineMs = Infinity;
+  for (const step of steps) {
+    if (step.type === "failOver") partition.failOver();
+    else if (step.type === "sweep") partition.sweep();
+    else if (step.type === "tick") partition.nowMs++;
+    else if (step.type === "clear") partition.append([[key, null]]), items = [];
+    else {
+      const { length } = items;
+      if (step.type === "delete") items = [];
+      const isCommon = ["size", "delete", "touch"].includes(step.type);
+      const expected = isCommon ? String(length) : String(model(items, step));
+      assertEquals(partition.run(key, step), expected, JSON.stringify(step).slice(0, 200));
+      if (step.ttlMs !== undefined) deadlineMs = partition.nowMs + (step.ttlMs || Infinity);
+    }
+    if (deadlineMs <= partition.nowMs) items = [];
+    if (items.length === 0) deadlineMs = Infinity;
+  }
+  assertEquals(partition.run(key, { type: "size" }), String(items.length));
+  while (partition.sweep() > 0);
+  const { entries } = partition.replica;
+  assert(
+    [Math.min(1, items.length), items.length + Math.min(1, items.length)].includes(entries.size),
+  );
+  partition.run(key, { type: "delete" });
+  while (partition.sweep() > 0);
+  assertEquals([entries.size, entries.pinnedBytes], [0, 0]);
+}
+
+describe("a list", () => {
+  it("behaves as an array with a deadline, whatever a failover or a sweep interrupts", () => {
+    const items = fc.tuple(amount, fc.nat()).map(([count, from]) => range(count, from));
+    const steps = fc.array(
+      fc.oneof(
+        ...common,
+        {
+          weight: 5,
+          arbitrary: command("push", {
+            items,
+            ttlMs,
+            maxLength: optional(amount.map((n) => n + 1)),
+          }),
+        },
+        { weight: 2, arbitrary: command("shift", { count: amount }) },
+        { weight: 2, arbitrary: command("drop", { count: amount }) },
+        command("slice", { start: amount, limit: optional(amount), reverse: fc.boolean() }),
+        command("slice", { start: fc.constant(0) }),
+      ),
+      { maxLength: 60, size: "max" },
+    );
+    fc.assert(
+      fc.property(steps, (steps) =>
+        check(
+          LIST,
+          steps,
+          (all, { type, items, maxLength = Infinity, count, start, limit, reverse }) => {
+            if (type === "shift") return all.splice(0, count).join("\n");
+            if (type === "drop") {
+              return all.splice(0, count).length;
+            }
+            if (type === "slice") {
+              return (reverse ? all.toReversed() : all).slice(start).slice(0, limit).join("\n");
+            }
+            all.splice(0, Math.max(0, all.push(...items) - maxLength));
+            return all.length;
+          },
+        )),
+      { numRuns: 60 },
+    );
+  });
+
+  it("keeps its head if items are shifted while earlier garbage is stored", () => {
+    const partition = new TestPartition();
+    partition.run(LIST, { type: "push", items: range(1_000) });
+    partition.run(LIST, { type: "drop", count: 600 });
+    for (const first of [600, 601, 602, 603, 604]) {
+      assertEquals(partition.run(LIST, { type: "shift", count: 1 }), String(first));
+      partition.failOver();
+      assertEquals(partition.run(LIST, { type: "size" }), String(999 - first));
+      partition.sweep();
+    }
+    assertEquals([partition.sweep(), partition.replica.entries.size], [0, 396]);
+  });
+
+  it("shifts at most 1 MiB but at least one item, and refuses a range beyond 4 MiB", () => {
+    const partition = new TestPartition(), text = (length) => `"${"é".repeat(length)}"`;
+    for (const length of [600_000, 200_000, 200_000, 200_000, 1e6, 1e6, 1e6]) {
+      partition.run(LIST, { type: "push", items: [text(length)] });
+    }
+    assertEquals(partition.run(LIST, { type: "slice", start: 0 }), FAILURES.tooLarge);
+    assertEquals(partition.run(LIST, { type: "slice", start: 1 }).split("\n").length, 6);
+    const counts = range(3).map(() =>
+      partition.run(LIST, { type: "shift", count: 9 }).split("\n").length
+    );
+    assertEquals([counts, partition.run(LIST, { type: "size" })], [[1, 2, 1], "3"]);
+  });
+
+  it("does not grow by a capped push, until such pushes have added too much", () => {
+    const partition = new TestPartition();
+    const push = (length, maxLength) => ({ type: "push", items: ["1".repeat(length)], maxLength });
+    partition.run(LIST, { type: "push", items: ["1", "1"] });
+    assertEquals([push(1), push(1, 3), push(9, 2)].map((one) => partition.grows(LIST, one)), [
+      true,
+      true,
+      false,
+    ]);
+    const large = push(MAX_OVERDRAFT - 7, 2);
+    assertEquals([large, push(2, 2), push(1, 2)].map((one) => partition.grows(LIST, one)), [
+      false,
+      true,
+      false,
+    ]);
+    partition.run(LIST, { type: "drop", count: 0 });
+    assertEquals(
+      [partition.grows(LIST, large), partition.grows(LIST, { type: "drop", count: 1 })],
+      [false, false],
+    );
+  });
+});
+
+describe("a set", () => {
+  it("behaves as sorted rows with a deadline, whatever a failover or a sweep interrupts", () => {
+    const score = fc.constantFrom(-1.5, 0, 1, 2), item = fc.nat(800).map(String);
+    const items = fc.oneof(
+      fc.array(item, { maxLength: 4 }),
+      fc.tuple(amount, fc.nat(99)).map((pair) => range(...pair)),
+    );
+    const [min, max] = [optional(score), optional(score)];
+    const steps = fc.array(
+      fc.oneof(
+        ...common,
+        { weight: 6, arbitrary: command("add", { items, score, ttlMs }) },
+        command("remove", { items }),
+        command("removeRange", { min, max }),
+        command("score", { item }),
+        command("take", { count: amount, max }),
+        {
+          weight: 3,
+          arbitrary: command("range", {
+            min,
+            max,
+            after: optional(fc.tuple(item, score)),
+            limit: optional(amount),
+            reverse: fc.boolean(),
+          }),
+        },
+      ),
+      { maxLength: 40, size: "max" },
+    );
+    const compare = (a, b) => a[1] - b[1] || (a[0] < b[0] ? -1 : +(a[0] > b[0]));
+    fc.assert(
+      fc.property(steps, (steps) =>
+        check(SET, steps, (rows, step) => {
+          const { type, min = -Infinity, max = Infinity, after, reverse } = step, { length } = rows;
+          const drop = (unwanted) =>
+            rows.splice(0, Infinity, ...rows.filter((row) => !unwanted(row)));
+          const isWithin = ([, score]) => min <= score && score <= max;
+          if (type === "score") return rows.find(([item]) => item === step.item)?.[1] ?? "";
+          if (type === "take") {
+            return JSON.stringify(
+              rows.splice(0, Math.min(step.count, rows.filter(isWithin).length)),
+            );
+          }
+          if (type === "range") {
+            const isNext = (row) => !after || compare(row, after) * (reverse ? -1 : 1) > 0;
+            return JSON.stringify(
+              (reverse ? rows.toReversed() : rows).filter(isWithin).filter(isNext).slice(
+                0,
+                step.limit,
+              ),
+            );
+          }
+          const named = new Set(step.items);
+          drop(type === "removeRange" ? isWithin : ([item]) => named.has(item));
+          if (type !== "add") return length - rows.length;
+          rows.push(...[...named].map((item) => [item, step.score]));
+          return rows.sort(compare).length - length;
+        })),
+      { numRuns: 60 },
+    );
+  });
+
+  it("removes a range in pages, takes at most 1 MiB, and refuses a range beyond 4 MiB", () => {
+    const partition = new TestPartition();
+    const items = range(REMOVAL_PAGE + 1_100).map((item) => item.padStart(992, "0"));
+    partition.run(SET, { type: "add", items, score: 0 });
+    assertEquals(partition.run(SET, { type: "range" }), FAILURES.tooLarge);
+    assertEquals(JSON.parse(partition.run(SET, { type: "range", limit: 4_096 })).length, 4_096);
+    assertEquals(JSON.parse(partition.run(SET, { type: "take", count: 9_999 })).length, 1_024);
+    assertEquals(range(2).map(() => partition.run(SET, { type: "removeRange" })), ["4096", "76"]);
+  });
+
+  it("is one entry while it is small, and grows only by a new item", () => {
+    const partition = new TestPartition(), { entries } = partition.replica;
+    const add = (items) => ({ type: "add", items, score: 1 });
+    partition.run(SET, add(range(32)));
+    assertEquals([
+      entries.size,
+      partition.grows(SET, add(["1"])),
+      partition.grows(SET, add(["1", "x"])),
+    ], [1, false, true]);
+    partition.run(SET, add(["x"]));
+    assertEquals(entries.size, 34);
+  });
+});
+
+describe("a load", () => {
+  it("finds the garbage of a collection whose header goes meanwhile, and no later one meets it", () => {
+    const add = { type: "add", items: range(2_000), score: 0 };
+    for (const atSlice of [0, 2, 4]) {
+      const partition = new TestPartition();
+      partition.run(SET, add);
+      let slice = 0;
+      partition.failOver(() => slice++ === atSlice && partition.append([[SET, null]]));
+      assertEquals(partition.run(SET, { ...add, items: range(40) }), "40");
+      partition.failOver();
+      while (partition.sweep() > 0);
+      assertEquals([partition.run(SET, { type: "size" }), partition.replica.entries.size], [
+        "40",
+        41,
+      ]);
+    }
+  });
+
+  it("takes a header without items for an empty collection", () => {
+    const partition = new TestPartition();
+    partition.append([[LIST, '{"body":7,"head":5000000}']]);
+    partition.failOver();
+    assertEquals([partition.run(LIST, { type: "push", items: ["1"] }), partition.sweep()], [
+      "1",
+      0,
+    ]);
+    partition.failOver();
+    assertEquals(partition.run(LIST, { type: "slice", start: 0 }), "1");
+  });
+});
+
+describe("the decoders", () => {
+  it("find the key of each item, whatever it contains", () => {
+    const name = fc.string({ unit: fc.constantFrom("\0", " ", "1", "i", "k", "\ud800") });
+    fc.assert(fc.property(name, fc.nat(), name, (key, body, name) => {
+      const headerKey = headerKeyOf("\x01set:s\0", key),
+        entryKey = itemPrefixOf(headerKey, body) + name;
+      assertEquals(parseItemKey(entryKey), { headerKey, body, name });
+      assertEquals([placementKeyOf(entryKey), placementKeyOf(headerKey)], [key, key]);
+    }));
+    for (const rest of ["i", "i1", "i1 ", "i1 2 a", "ix 0 ", "i1 -1 a", "x"]) {
+      assertEquals(placementKeyOf(`\x01set:s\0${rest}`), undefined);
+    }
+  });
+
+  it("refuse a command that no handle sends, and change nothing", () => {
+    const partition = new TestPartition();
+    const types = fc.constantFrom("push", "add", "take", "range", "slice", "drop", "constructor");
+    const fields = fc.dictionary(
+      fc.constantFrom("items", "score", "count", "start", "after", "ttlMs", "max"),
+      fc.jsonValue(),
+    );
+    const texts = fc.oneof(
+      fc.string(),
+      fc.json(),
+      fc.tuple(types, fields).map(([type, more]) => JSON.stringify({ type, ...more })),
+    );
+    fc.assert(fc.property(texts, fc.constantFrom(LIST, SET), (text, key) => {
+      const sent = operation("call", key, text);
+      const { writes, result } = partition.core.call(sent, partition.now, false);
+      if (result === FAILURES.malformed) assertEquals(writes, []);
+      partition.append(writes);
+      assertEquals(typeof partition.core.query(sent, partition.now), "string");
+    }));
+    const push = (lines) =>
+      parseCommand(['{"type":"push"}', ...lines].join("\n"), "list")?.items.length;
+    assertEquals([range(MAX_CALL_ITEMS), range(MAX_CALL_ITEMS + 1), ["1", ""]].map(push), [
+      MAX_CALL_ITEMS,
+      undefined,
+      undefined,
+    ]);
+    assertEquals([
+      parseCommand('{"type":"push"}', "set"),
+      parseCommand('{"type":"touch","ttlMs":9e15}', "set"),
+    ], [undefined, undefined]);
+  });
+});

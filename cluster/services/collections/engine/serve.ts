@@ -1,0 +1,98 @@
+/**
+ * Runs the collections of the partitions that a member leads, and deletes their garbage.
+ *
+ * @module
+ */
+import type { ComponentKey } from "../../../coordination/components.ts";
+import { pause } from "../../../../kit/scheduling/clock_waits.ts";
+import {
+  type Hosted,
+  type HostingService,
+  type LedPartition,
+  ProcedureHost,
+  type ProcedureKind,
+  serveProcedure,
+} from "../../../member/procedures/procedure_host.ts";
+import type { StoreContext } from "../../../store/caller/member.ts";
+import { describeConsumer } from "../../../store/core/consumers.ts";
+import { COLLECTIONS, namespaceOf } from "../../../store/core/keys.ts";
+import type { Operation } from "../../../store/core/operation.ts";
+import type { Procedure } from "../../../store/core/procedure.ts";
+import { FAILURES } from "../core/commands.ts";
+import { Collections } from "../core/partition.ts";
+
+const SERVICE: ComponentKey<HostingService> = { name: "collections" };
+const KIND: ProcedureKind = {
+  group: COLLECTIONS,
+  loadSubject: "loading lists and sets",
+  callSubject: "a call of a list or set",
+  isEager: false,
+};
+
+/** Lets a member lead collections, even if its program does not use them. */
+export function serveCollections(context: StoreContext): void {
+  serveProcedure(context, KIND, SERVICE, () => ({
+    host: new ProcedureHost(context, KIND, function* (led) {
+      const leader = new CollectionsLeader(context, led);
+      yield* leader.core.load();
+      return leader;
+    }),
+  }));
+}
+
+class CollectionsLeader implements Hosted {
+  readonly core: Collections;
+  readonly procedure: Procedure;
+  readonly #context: StoreContext;
+  readonly #led: LedPartition;
+  /** The sweep waits for the end of the load, which must not miss an item. */
+  #isSweeping = true;
+
+  constructor(context: StoreContext, led: LedPartition) {
+    this.#context = context;
+    this.#led = led;
+    const core = this.core = new Collections(led.leader.core.tail, () => this.#sweepSoon());
+    this.procedure = {
+      call: (operation, now, isFull) => core.call(operation, now, isFull),
+      query: (operation, now) => core.query(operation, now),
+      grows: (operation) => core.grows(operation),
+      budgetKeyOf: ({ key }) => key,
+      respond: (_, result) => result,
+      abort: (_, thrown) => thrown === undefined ? FAILURES.tooLarge : FAILURES.bug,
+    };
+  }
+
+  start(): void {
+    this.#isSweeping = false;
+    this.#sweepSoon();
+  }
+
+  close(): void {}
+
+  describe({ key }: Operation): Record<string, unknown> {
+    return { of: describeConsumer(namespaceOf(key)) };
+  }
+
+  #sweepSoon(): void {
+    if (this.#isSweeping) return;
+    this.#isSweeping = true;
+    this.#context.defer(() => void this.#sweep().catch(this.#context.fail));
+  }
+
+  /** Each slice waits for the commit of the last, so that followers get the deletions in slices too. */
+  async #sweep(): Promise<void> {
+    const { clock, local } = this.#context;
+    const { leader, isCurrent } = this.#led;
+    const isStored = (key: string) => leader.core.tail.get(key).text !== null;
+    for (let keys = this.core.takeGarbage(); keys.length > 0; keys = this.core.takeGarbage()) {
+      // A leader discards no key that has an uncommitted change, and none without its lease.
+      for (keys = keys.filter(isStored); keys.length > 0; keys = keys.filter(isStored)) {
+        const isSettled = await leader.settled();
+        if (!isCurrent()) return;
+        if (isSettled) leader.step({ type: "discard", keys });
+        else await pause(clock, local.timing.checkMs);
+      }
+    }
+    this.#isSweeping = false;
+  }
+}

@@ -1,0 +1,23 @@
+/**
+ * Replicated lists and sets, for members and clients.
+ *
+ * @module
+ */
+export { lists } from "./api/lists.ts";
+export { sets } from "./api/sets.ts";
+export type {
+  AddOptions,
+  CollectionOptions,
+  Collections,
+  IdOptions,
+  ListRangeOptions,
+  Lists,
+  PrefixOptions,
+  PushOptions,
+  ScoreBounds,
+  ScoredItem,
+  SetRangeOptions,
+  Sets,
+  TakeOptions,
+  TouchOptions,
+} from "./api/types.ts";
