@@ -123,4 +123,10 @@ export type { Key, LookupKey, Operation, Peer, PeerState, Sharder, Tags } from "
 export { http2 } from "./transport/http2.ts";
 export { listen } from "./transport/server/listen.ts";
 export { memoryNetwork } from "./transport/memory/memory.ts";
-export type { Http2Options, Listener, ListenOptions, Transport } from "./transport/mod.ts";
+export type {
+  Http2Options,
+  Listener,
+  ListenOptions,
+  ShutdownOptions,
+  Transport,
+} from "./transport/mod.ts";

@@ -80,7 +80,8 @@ export async function serveMigration(
   }
   signal?.throwIfAborted();
   const closed = new AbortController();
-  const connections = new NodeConnections();
+  const requests = new Requests();
+  const connections = new NodeConnections(requests);
   const handler = migrationHandler(cluster, { ...rest, signal: closed.signal });
   const server = http2Server(handler, tls, connections);
   const sockets = new Set<Socket>();
@@ -113,10 +114,12 @@ export async function serveMigration(
       {
         hostname: bound.address,
         port: bound.port,
-        drain: (elapsedMs) => connections.drain(server, elapsedMs),
+        abort: connections.abort,
+        cut: connections.cut,
+        drain: () => connections.drain(server),
         close,
       },
-      new Requests(),
+      requests,
       undefined,
     ));
   } catch (error) {
@@ -139,6 +142,7 @@ function http2Server(
   const settings = { initialWindowSize: WINDOW_BYTES, maxConcurrentStreams: 100 };
   const http2 = createHttp2Server({ settings, maxSessionMemory: 256 }, handler);
   http2.on("session", connections.addSession);
+  http2.prependListener("request", (_, response) => connections.track(response));
   http2.on("sessionError", () => {});
   http2.on("session", (session) => session.setLocalWindowSize(4 * WINDOW_BYTES));
   const serve = (socket: Socket) => http2.emit("connection", socket);

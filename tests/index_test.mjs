@@ -496,9 +496,11 @@ import "../transport/rpc/member_rpc_test.ts";
 import "../transport/rpc/secret_test.ts";
 import "../transport/secure/handshake_test.ts";
 import "../transport/secure/noise_test.ts";
+import "../transport/server/goaway_test.ts";
 import "../transport/server/listen_test.ts";
 import "../transport/server/node_connections_test.ts";
 import "../transport/server/node_response_test.ts";
+import "../transport/server/requests_test.ts";
 import "../transport/shared_test.ts";
 import "../transport/tls/certificate_fault_test.ts";
 import "../transport/tls/certificate_files_test.ts";
@@ -744,6 +746,7 @@ for (
     "transport/liveness/faults_test.ts",
     "transport/memory/memory_conn_test.ts",
     "transport/protocols/protocols_test.ts",
+    "transport/server/drain_test.ts",
     "transport/server/limits_test.ts",
     "transport/server/listen_faults_test.ts",
     "transport/server/shutdown_test.ts",

@@ -9,7 +9,7 @@
  * In order: tasks, jobs and hooks; the wait for a moment without running handlers of objects; the
  * locks that are held then; the handlers that still run; the objects' `stop()`; the locks that were
  * taken meanwhile. Streamed HTTP responses are outside this order: they stop when the application's
- * server does.
+ * server does. So are the close frames of WebSockets, which are awaited before that server stops.
  *
  * The work of `standby` prolongs a standby, and `close()` does not wait for it. That stage stops as
  * soon as the shutdown has a deadline.
@@ -22,7 +22,8 @@ export type ShutdownStage =
   | "handlers"
   | "objects"
   | "lastLocks"
-  | "responses";
+  | "responses"
+  | "closeFrames";
 
 /** One module's work in one stage. */
 export interface StageWork {

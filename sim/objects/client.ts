@@ -27,7 +27,7 @@ export class Client {
       this.#listener = listener;
       listener.opened({
         send: (data) => this.onMessage(data),
-        close: (code, reason) => this.closedWith ??= [code, reason],
+        close: (code, reason) => listener.closed(...this.closedWith ??= [code, reason]),
         bufferedBytes: () => this.unreadBytes,
       });
       return new Response(null);

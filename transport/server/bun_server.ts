@@ -5,15 +5,18 @@
  */
 import { deferringUpgrades, websocket } from "../websocket/bun.ts";
 import { GOING_AWAY } from "../websocket/handshake.ts";
+import { builtInSignal, disconnected, dispatchAbort } from "./abort.ts";
 import { timeoutsOf } from "./limits.ts";
 import type { BindOptions, MemberPort, RuntimeServer } from "./listen_types.ts";
-import { isFromPeer } from "./requests.ts";
+import { isFromPeer, type Requests, type TrackedSocket } from "./requests.ts";
 
 /** The required subset of the global `Bun`. */
 export interface BunServe {
   serve(options: Record<string, unknown>): {
     readonly port: number;
     readonly address: { readonly address: string };
+    /** The requests whose clients still await a part of the response. */
+    readonly pendingRequests: number;
     stop(closeActiveConnections?: boolean): Promise<void>;
     unref(): void;
   };
@@ -25,6 +28,7 @@ interface BunEnv {
 
 interface BunSocket {
   close(code: number): void;
+  terminate(): void;
 }
 
 type SocketHandler = (socket: BunSocket, ...rest: unknown[]) => unknown;
@@ -56,9 +60,27 @@ function withProgress(request: Request, env: BunEnv, onChunk: () => void): [Requ
   return [copy, server];
 }
 
+const controllers = new WeakMap<Request, AbortController>();
+
+/** Bun's signal aborts only on a real disconnect. This one follows it, and is made when it is first read. */
+const OWN_SIGNAL: PropertyDescriptor = {
+  configurable: true,
+  get(this: Request): AbortSignal {
+    const known = controllers.get(this);
+    if (known !== undefined) return known.signal;
+    const controller = new AbortController();
+    const builtIn = builtInSignal(this);
+    controllers.set(this, controller);
+    if (builtIn.aborted) controller.abort(builtIn.reason);
+    else builtIn.addEventListener("abort", () => controller.abort(builtIn.reason));
+    return controller.signal;
+  },
+};
+
 export function listenBun(
   runtime: BunServe,
   options: BindOptions,
+  requests: Requests,
   member: MemberPort | undefined,
 ): RuntimeServer {
   // Bun applies its header timeout to idle HTTP/2 connections too.
@@ -67,7 +89,7 @@ export function listenBun(
     idleTimeoutMs === Infinity ? options : { headersTimeoutMs: idleTimeoutMs, ...options },
   );
   const fetch = deferringUpgrades(options.fetch, options.websocket !== undefined);
-  const sockets = new Set<BunSocket>();
+  const sockets = new Map<BunSocket, TrackedSocket>();
   const handlers = websocket(options.websocket as Record<"open" | "close", SocketHandler>);
   const server = runtime.serve({
     hostname: options.hostname,
@@ -79,13 +101,20 @@ export function listenBun(
     maxRequestBodySize: Infinity,
     websocket: {
       ...handlers,
-      open: (socket: BunSocket) => (sockets.add(socket), handlers.open(socket)),
+      open(socket: BunSocket) {
+        const tracked = { close: () => socket.close(GOING_AWAY), cut: () => socket.terminate() };
+        sockets.set(socket, tracked);
+        requests.sockets.add(tracked);
+        return handlers.open(socket);
+      },
       close(socket: BunSocket, ...rest: unknown[]) {
+        requests.sockets.delete(sockets.get(socket)!);
         sockets.delete(socket);
         return handlers.close(socket, ...rest);
       },
     },
     fetch(request: Request, env: BunEnv) {
+      if (request.method === "GET") Object.defineProperty(request, "signal", OWN_SIGNAL);
       if (idleMs !== headersMs) env.timeout(request, bunSeconds(idleMs));
       if (idleMs === 0 || request.body === null || isFromPeer(request)) return fetch(request, env);
       return fetch(...withProgress(request, env, () => env.timeout(request, bunSeconds(idleMs))));
@@ -93,14 +122,15 @@ export function listenBun(
   });
   member?.keepAlive.add(server);
   let stopping: Promise<unknown> | undefined;
-  let isDrained = false;
+  let isClosed = false;
   return {
     hostname: server.address.address, // `options.hostname` may be an unresolved name.
     port: server.port,
+    abort: (request) => dispatchAbort(builtInSignal(request), disconnected()),
+    cut() {}, // Bun can only time a whole connection out.
     drain() {
-      stopping ??= server.stop().then(() => isDrained = true);
-      for (const socket of sockets) socket.close(GOING_AWAY);
-      return { isDrained, hasWebSockets: sockets.size > 0 };
+      stopping ??= server.stop().then(() => isClosed = true);
+      return { isWriting: server.pendingRequests > requests.stalledStreams, isClosed };
     },
     async close() {
       const stopped = server.stop(true);

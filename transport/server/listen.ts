@@ -14,6 +14,7 @@ import type {
   Listener,
   ListenOptions,
   MemberPort,
+  Relay,
   RuntimeServer,
 } from "./listen_types.ts";
 import { createListener } from "./listener.ts";
@@ -71,7 +72,7 @@ export async function listenWith(
   const requests = new Requests();
   const fetch = member === undefined ? requests.tracking(handler) : handler;
   try {
-    const server = await listenHere({ ...options, hostname, fetch }, member);
+    const server = await listenHere({ ...options, hostname, fetch }, requests, member);
     const listener = createListener(server, requests, options.signal);
     if (member === undefined) openListeners.set(listener, requests);
     if (options.signal?.aborted) await listener.close();
@@ -135,6 +136,7 @@ function checkWebsocket({ websocket, tls }: ListenOptions): void {
 
 async function listenHere(
   options: BindOptions,
+  requests: Requests,
   member: MemberPort | undefined,
 ): Promise<RuntimeServer> {
   const { Deno, Bun } = globalThis as { Deno?: DenoServe; Bun?: BunServe };
@@ -143,12 +145,12 @@ async function listenHere(
       "transport/server/node_server",
       () => import("./node_server.ts"),
     );
-    return await listenNode(options, member);
+    return await listenNode(options, requests, member);
   }
-  const native = (bindOptions: BindOptions) =>
+  const native = (bindOptions: BindOptions, relay?: Relay) =>
     Deno === undefined
-      ? listenBun(Bun!, bindOptions, member)
-      : listenDeno(Deno, bindOptions, member);
+      ? listenBun(Bun!, bindOptions, requests, member)
+      : listenDeno(Deno, bindOptions, requests, member, relay);
   const mayRelay = Deno === undefined ||
     Deno.permissions.querySync({ name: "net", host: "127.0.0.1" }).state === "granted";
   // `Deno.serve` has no timeouts.
@@ -161,7 +163,7 @@ async function listenHere(
   );
   return await listenRelayed(
     options,
-    (fetch) => native({ hostname: "127.0.0.1", fetch, headersTimeoutMs: Infinity }),
+    (fetch, relay) => native({ hostname: "127.0.0.1", fetch, headersTimeoutMs: Infinity }, relay),
     member,
   );
 }

@@ -76,21 +76,38 @@ export interface ListenOptions {
 /** {@link ListenOptions} with an address to listen on. */
 export type BindOptions = ListenOptions & { readonly hostname: string };
 
-/** The progress of a graceful shutdown. */
+/** What a server knows of a graceful shutdown, beyond the events that it reports to `Requests`. */
 export interface DrainState {
-  /** Whether the port is closed, and every response has been sent. */
-  readonly isDrained: boolean;
-  readonly hasWebSockets: boolean;
+  /** Whether responses are still on their way that the server cannot report one by one. */
+  readonly isWriting: boolean;
+  /** Whether the port and all connections are closed. */
+  readonly isClosed: boolean;
+}
+
+/** The means to end one request without affecting another. */
+export interface RequestControl {
+  /** Aborts the signal of a GET. */
+  abort(request: Request): void;
+  /** Gives up a response that is still unsent, and drops it where the runtime can. */
+  cut(request: Request, env: unknown): void;
 }
 
 /** The runtime's server behind a {@link Listener}. */
-export interface RuntimeServer {
+export interface RuntimeServer extends RequestControl {
   readonly hostname: string;
   readonly port: number;
-  /** Closes the port, idle connections and WebSockets. A shutdown calls it repeatedly. */
+  /** Closes the port and idle connections. A shutdown calls it repeatedly. */
   drain(elapsedMs: number): DrainState;
   /** Closes the port and all connections. It is called once. */
   close(): Promise<void>;
+}
+
+/** The relay in front of a runtime's server. It hides the GOAWAY frames of clients from that server. */
+export interface Relay {
+  /** Reports that a response was given up before it was written. */
+  abandon(request: Request): void;
+  /** Drops the connection of a WebSocket, by the request that opened it. */
+  drop(request: Request): void;
 }
 
 /** Options of {@link Listener.shutdown}. */
@@ -123,8 +140,10 @@ export interface Listener extends AsyncDisposable {
   readonly port: number;
   /**
    * Stops listening, closes idle connections, and resolves once the running requests have ended.
-   * WebSockets are closed with the code 1001 and event streams are ended after 3 s; neither is awaited
-   * for more than 4 s. Of several calls, the earliest deadline holds.
+   * A request runs until its handler has settled, and its response is written or its client has gone.
+   * WebSockets are closed with the code 1001, and cut after 4 s. Event streams that answer a GET are
+   * ended after 3 s, which their handlers see as a disconnect. Every other response may take until
+   * the timeout. Of several calls, the earliest deadline holds.
    *
    * Without a relay, Deno's port stays open while uploads or HTTP/2 requests are running.
    *

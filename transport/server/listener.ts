@@ -7,13 +7,14 @@ import { assertRange } from "../../kit/pure/arguments.ts";
 import { hostPort } from "../../kit/pure/ip.ts";
 import { assertKnown } from "../../kit/pure/options.ts";
 import type { Listener, RuntimeServer, ShutdownOptions } from "./listen_types.ts";
-import { openListeners, type Requests } from "./requests.ts";
+import { GRACE_MS, openListeners, type Requests } from "./requests.ts";
 
 const SHUTDOWN_TIMEOUT_MS = 25_000;
-/** An event stream may be a response that is about to end, so it gets this long. */
-const STREAM_GRACE_MS = 3_000;
-/** From then on, a client that ignores the end of its stream or WebSocket is not waited for. */
-const STREAM_TIMEOUT_MS = 4_000;
+/**
+ * Connections that stay open without a request get this long. One that was just accepted may be
+ * about to send its first request, and an HTTP/2 client still acknowledges the last response.
+ */
+const LINGER_MS = 1_000;
 const POLL_MS = 20;
 
 /** @param signal Closes the listener when it aborts. */
@@ -25,25 +26,27 @@ export function createListener(
   let closing: Promise<void> | undefined;
   let draining: Promise<void> | undefined;
   let deadlineMs = Infinity;
+  requests.control = server;
   const close = (): Promise<void> => {
     signal?.removeEventListener("abort", close);
     openListeners.delete(listener);
     return closing ??= server.close();
   };
   const drain = async (): Promise<void> => {
-    const startMs = performance.now();
-    requests.closesConnections = true;
+    let busyMs = performance.now();
     while (closing === undefined) {
       const nowMs = performance.now();
-      const { isDrained, hasWebSockets } = server.drain(nowMs - startMs);
-      if (nowMs - startMs >= STREAM_GRACE_MS) requests.endStreams();
-      const isStuck = nowMs - startMs >= STREAM_TIMEOUT_MS && requests.running.size === 0 &&
-        (hasWebSockets || requests.hasEventStreams);
+      const elapsedMs = requests.drain(nowMs);
+      if (elapsedMs >= GRACE_MS) requests.resetPeers();
+      const { isWriting, isClosed } = server.drain(elapsedMs);
+      const isBusy = requests.isBusy || isWriting;
+      if (isBusy || (requests.servesPeers && elapsedMs < GRACE_MS)) busyMs = nowMs;
       // Also the last response needs a turn to leave.
       await new Promise((resolve) => setTimeout(resolve, POLL_MS));
-      if (isDrained || isStuck || nowMs >= deadlineMs) break;
+      if (nowMs >= deadlineMs) break;
+      if (!isBusy && !requests.isBusy && (isClosed || nowMs - busyMs >= LINGER_MS)) break;
     }
-    requests.endStreams();
+    requests.resetPeers();
     await close();
   };
   const shutdown = async (options: ShutdownOptions = {}): Promise<void> => {

@@ -3,18 +3,21 @@
  *
  * @module
  */
+import type { EventEmitter } from "node:events";
 import type { ServerResponse } from "node:http";
-import type { Http2Session } from "node:http2";
+import type { Http2ServerResponse, Http2Session } from "node:http2";
 import { Server, type Socket } from "node:net";
 import { GOING_AWAY } from "../websocket/handshake.ts";
 import type { WsSocket } from "../websocket/node.ts";
-import type { DrainState } from "./listen_types.ts";
+import type { DrainState, RequestControl } from "./listen_types.ts";
+import { abortRequest } from "./node_request.ts";
+import type { Requests } from "./requests.ts";
 
-/** During a shutdown, a connection that was just accepted has this long to send its first request. */
-const FIRST_REQUEST_MS = 1_000;
 const STALL_CHECK_MS = 10_000;
 /** A request body is stalled after five minutes without a byte. */
 const STALL_CHECKS = 30;
+
+type Outgoing = ServerResponse | Http2ServerResponse;
 
 interface Http1Connection {
   response: ServerResponse;
@@ -23,14 +26,42 @@ interface Http1Connection {
   quietChecks: number;
 }
 
-/** Closes one server's connections as their requests end, or as their request bodies stall. */
-export class NodeConnections {
+/** Reports one server's responses and WebSockets, and closes connections that are idle or whose request bodies stall. */
+export class NodeConnections implements RequestControl {
+  readonly #requests: Requests;
+  readonly #onSent: (this: EventEmitter) => void;
   readonly #http1 = new Map<Socket, Http1Connection>();
+  readonly #queued = new WeakMap<Socket, Set<ServerResponse>>();
   readonly #sessions = new Set<Http2Session>();
-  /** The sockets of upgrade requests, each with its WebSocket once that is open. */
-  readonly #upgrades = new Map<Socket, WsSocket | undefined>();
   #isPortClosed = false;
   #hasEnded = false;
+
+  constructor(requests: Requests) {
+    this.#requests = requests;
+    // All responses share one listener, which saves a closure for each.
+    this.#onSent = function onSent() {
+      this.off("close", onSent);
+      requests.unsent--;
+    };
+  }
+
+  /** Reports the response to a request of the application. */
+  track(outgoing: Outgoing): void {
+    this.#requests.unsent++;
+    outgoing.on("close", this.#onSent);
+    if (outgoing.socket !== null || "stream" in outgoing) return;
+    // A pipelined response that waits for its turn is not closed with its connection.
+    const queued = this.#queued.get(outgoing.req.socket) ?? this.#watchQueue(outgoing.req.socket);
+    queued.add(outgoing);
+    outgoing.once("close", () => queued.delete(outgoing));
+  }
+
+  #watchQueue(socket: Socket): Set<ServerResponse> {
+    const queued = new Set<ServerResponse>();
+    this.#queued.set(socket, queued);
+    socket.once("close", () => queued.forEach((one) => one.destroy().emit("close")));
+    return queued;
+  }
 
   /** Notes the latest response on an HTTP/1 connection. */
   addResponse(socket: Socket, response: ServerResponse): void {
@@ -47,12 +78,26 @@ export class NodeConnections {
 
   /** Notes an upgrade request, and later its WebSocket. */
   readonly addUpgrade = (socket: Socket, client?: WsSocket): void => {
+    const { sockets } = this.#requests;
     if (socket.destroyed) return;
     this.#http1.delete(socket);
-    this.#upgrades.set(socket, client);
-    const forget = () => this.#upgrades.delete(socket);
-    if (client === undefined) socket.once("close", forget);
-    else client.on("close", forget);
+    if (client === undefined) {
+      this.#requests.unsent++;
+      return void socket.on("close", this.#onSent);
+    }
+    const tracked = { close: () => client.close(GOING_AWAY, ""), cut: () => client.terminate() };
+    this.#onSent.call(socket);
+    sockets.add(tracked);
+    client.on("close", () => sockets.delete(tracked));
+  };
+
+  readonly abort: RequestControl["abort"] = abortRequest;
+
+  readonly cut = (_: Request, env: unknown): void => {
+    const { outgoing } = env as { readonly outgoing?: Outgoing };
+    if (!outgoing?.listeners("close").includes(this.#onSent)) return;
+    // Without an error, HTTP/2 would reset the stream with NO_ERROR.
+    outgoing.destroy(new Error("The client stalled"));
   };
 
   /** Takes the place of Node's `requestTimeout`, which also ends uploads that make progress. */
@@ -74,7 +119,7 @@ export class NodeConnections {
   }
 
   /** See `RuntimeServer.drain`. */
-  drain(server: Server, elapsedMs: number): DrainState {
+  drain(server: Server): DrainState {
     if (!this.#isPortClosed) {
       this.#isPortClosed = true;
       // An HTTP server's own close() drops connections whose last response is not yet flushed.
@@ -84,11 +129,6 @@ export class NodeConnections {
       if (response.writableFinished) socket.destroySoon();
     }
     for (const session of this.#sessions) session.close();
-    for (const client of this.#upgrades.values()) client?.close(GOING_AWAY, "");
-    const isIdle = this.#http1.size + this.#sessions.size + this.#upgrades.size === 0;
-    return {
-      isDrained: isIdle && (this.#hasEnded || elapsedMs >= FIRST_REQUEST_MS),
-      hasWebSockets: this.#upgrades.size > 0,
-    };
+    return { isWriting: false, isClosed: this.#hasEnded };
   }
 }

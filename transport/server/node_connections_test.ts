@@ -6,11 +6,12 @@ import { describe, it } from "node:test";
 import { needs } from "../../tests/_needs.ts";
 import { listen } from "./listen.ts";
 import { NodeConnections } from "./node_connections.ts";
+import { Requests } from "./requests.ts";
 
 describe("the connections of a Node server", () => {
   /** The number of checks, ten seconds apart, that an upload survives of 100. */
   function survivedChecks(request, bytesAt) {
-    const connections = new NodeConnections();
+    const connections = new NodeConnections(new Requests());
     const socket = { bytesRead: 0, once() {}, destroy: () => socket.destroyed = true };
     const req = { complete: false, readableLength: 0, readableHighWaterMark: 16, ...request };
     connections.addResponse(socket, { req });

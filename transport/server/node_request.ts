@@ -6,12 +6,20 @@
  * @module
  */
 import type { Http2Bindings, HttpBindings } from "@hono/node-server";
+import { builtInSignal, dispatchAbort } from "./abort.ts";
 
 type Bindings = HttpBindings | Http2Bindings;
 
 const PLAIN_HOST = /^[\w.-]+(:\d+)?$/;
 /** The abort reason that `@hono/node-server` gives other requests. */
 const DISCONNECTED = "Client connection prematurely closed.";
+
+const ABORT = Symbol();
+
+/** Aborts the signal of a GET, as a disconnect does. */
+export function abortRequest(request: Request): void {
+  if (request instanceof BodilessRequest) request[ABORT]();
+}
 
 /** Converts a request of `@hono/node-server`. */
 export function realRequest(request: Request, bindings: Bindings): Request {
@@ -48,7 +56,7 @@ class BodilessRequest extends Request {
       if (rawHeaders[at]![0] !== ":") headers.append(rawHeaders[at]!, rawHeaders[at + 1]!);
     }
     outgoing.on("close", () => {
-      if (!outgoing.writableFinished || incoming.aborted) this.#abort();
+      if (!outgoing.writableFinished || incoming.aborted) this[ABORT]();
     });
   }
 
@@ -56,11 +64,8 @@ class BodilessRequest extends Request {
     return (this.#controller ??= new AbortController()).signal;
   }
 
-  /** Copies and `fetch(request)` follow the built-in signal, whose controller is private. */
-  #abort(): void {
+  [ABORT](): void {
     (this.#controller ??= new AbortController()).abort(DISCONNECTED);
-    const builtIn = Reflect.get(Request.prototype, "signal", this);
-    Object.defineProperties(builtIn, { aborted: { value: true }, reason: { value: DISCONNECTED } });
-    builtIn.dispatchEvent(new Event("abort"));
+    dispatchAbort(builtInSignal(this), DISCONNECTED);
   }
 }

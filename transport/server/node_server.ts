@@ -32,6 +32,7 @@ import { upgradeListener } from "../websocket/node.ts";
 import { withLocalFault } from "../tls/certificate_fault.ts";
 import { ServerCertificates } from "../tls/credentials.ts";
 import { plainGet, realRequest } from "./node_request.ts";
+import type { Requests } from "./requests.ts";
 import { send } from "./node_response.ts";
 import { BASE_PATH } from "../http2/protocol.ts";
 import { bind, clientCertOptions, credentialsOf, hold, isAdmitted } from "./server_sockets.ts";
@@ -54,10 +55,11 @@ const BUN_RENEWAL_MS = 1_000;
  */
 export async function listenNode(
   options: ListenOptions,
+  requests: Requests,
   member?: MemberPort,
 ): Promise<RuntimeServer> {
   options.signal?.throwIfAborted();
-  const connections = new NodeConnections();
+  const connections = new NodeConnections(requests);
   const respond = getRequestListener(
     (request, env) => options.fetch(isPeerRequest(env) ? request : realRequest(request, env), env),
     // HTTP/1.0 needs no `Host`, and the health checks of HAProxy send none.
@@ -70,7 +72,9 @@ export async function listenNode(
       if (isPeerRequest(env)) env.incoming.socket.allowHalfOpen = false;
       else respondAfterFin(env.incoming.socket, env.outgoing);
     }
-    const request = isPeerRequest(env) ? undefined : plainGet(env);
+    const isPeer = isPeerRequest(env);
+    if (!isPeer) connections.track(env.outgoing);
+    const request = isPeer ? undefined : plainGet(env);
     // `respond` rejects when Node refuses a header, because it sends its error response with the same headers.
     const sent = request === undefined
       ? respond(incoming, outgoing)
@@ -92,7 +96,9 @@ export async function listenNode(
   return {
     hostname: address,
     port,
-    drain: (elapsedMs) => connections.drain(server, elapsedMs),
+    abort: connections.abort,
+    cut: connections.cut,
+    drain: () => connections.drain(server),
     close: () =>
       new Promise((resolve) => {
         server.close(() => resolve());

@@ -12,9 +12,16 @@ import { type AddressInfo, connect, createServer, type Server, type Socket } fro
 import { systemClock } from "../../kit/clock.ts";
 import { within } from "../../kit/scheduling/clock_waits.ts";
 import { reportHandshake } from "./guard.ts";
+import { hidingGoaway } from "./goaway.ts";
 import { pipeDelayingFin } from "./half_close.ts";
 import { timeoutsOf } from "./limits.ts";
-import type { ListenOptions, MemberPort, RuntimeServer, ServerTlsOptions } from "./listen_types.ts";
+import type {
+  ListenOptions,
+  MemberPort,
+  Relay,
+  RuntimeServer,
+  ServerTlsOptions,
+} from "./listen_types.ts";
 import { sniff } from "../direct/sniff.ts";
 import { withLocalFault } from "../tls/certificate_fault.ts";
 import { ServerCertificates } from "../tls/credentials.ts";
@@ -55,14 +62,14 @@ function withHttpsUrl(request: Request): Request {
 interface Client {
   readonly remoteAddr: object;
   readonly cancelHeadersTimeout: () => void;
-  readonly sockets: readonly Socket[];
+  readonly sockets: readonly [outside: Socket, inside: Socket];
   isWebSocket?: boolean;
 }
 
 /** @param listenInner Starts the runtime's own server on a free loopback port. */
 export async function listenRelayed(
   options: ListenOptions,
-  listenInner: (fetch: ListenOptions["fetch"]) => RuntimeServer,
+  listenInner: (fetch: ListenOptions["fetch"], relay: Relay) => RuntimeServer,
   member: MemberPort | undefined,
 ): Promise<RuntimeServer> {
   /** The client behind each socket of the relay, by that socket's local address. */
@@ -70,6 +77,9 @@ export async function listenRelayed(
   const sockets = new Set<Socket>();
   /** The clients' sockets that have a socket to the inner server. */
   const relayed = new Set<Socket>();
+  /** Those of them that a shutdown no longer waits for. */
+  const abandoned = new WeakSet<Socket>();
+  const outsides = new WeakMap<Request, Socket>();
   const { headersMs, idleMs } = timeoutsOf(options);
   const relay = (outside: Socket, isHttp2 = Reflect.get(outside, "alpnProtocol") === "h2") => {
     const hangUp = () => outside.destroy();
@@ -95,6 +105,7 @@ export async function listenRelayed(
         cancelHeadersTimeout,
         sockets: [outside, inside],
       });
+      if (member === undefined) outside.on("data", hidingGoaway());
       if (outside.allowHalfOpen) pipeDelayingFin(outside, inside);
       else outside.pipe(inside);
       inside.pipe(outside);
@@ -123,10 +134,14 @@ export async function listenRelayed(
     if (client === undefined) return new Response(null, { status: 403 });
     client.cancelHeadersTimeout();
     client.isWebSocket = member === undefined && request.headers.has("sec-websocket-key");
-    const { remoteAddr } = client;
+    const { remoteAddr, sockets: [outside] } = client;
+    if (member === undefined) outsides.set(request, outside);
     return options.fetch(options.tls === undefined ? request : withHttpsUrl(request), {
       remoteAddr,
     });
+  }, {
+    abandon: (request) => void (outsides.has(request) && abandoned.add(outsides.get(request)!)),
+    drop: (request) => outsides.get(request)?.destroy(),
   });
   await bind(server, options, member).catch(async (error) => {
     await inner.close();
@@ -138,11 +153,18 @@ export async function listenRelayed(
   return {
     hostname: address,
     port,
+    abort: inner.abort,
+    cut: inner.cut,
     drain(elapsedMs) {
       void closePort();
-      const { isDrained, hasWebSockets } = inner.drain(elapsedMs);
-      const isRelaying = relayed.values().some((outside) => !outside.writableFinished);
-      return { isDrained: isDrained && !isRelaying, hasWebSockets };
+      const { isWriting, isClosed } = inner.drain(elapsedMs);
+      const isRelaying = relayed.values().some((one) =>
+        one.writableLength > 0 && !abandoned.has(one)
+      );
+      return {
+        isWriting: isWriting || isRelaying,
+        isClosed: isClosed && relayed.values().every(({ writableFinished }) => writableFinished),
+      };
     },
     async close() {
       const closed = closePort();

@@ -1,18 +1,43 @@
 /**
- * The requests of one listener, as far as a graceful shutdown must know them.
+ * The running requests of one listener, and the rules by which a drain ends them.
+ *
+ * A request runs until its handler has settled, and its response has been written or its client has
+ * gone. The runtimes' servers only report these events, and close what they are told to.
  *
  * @module
  */
 import { processWide } from "../../kit/process_wide.ts";
 import { httpVersionMajor } from "../http2/http_version.ts";
 import { BASE_PATH } from "../http2/protocol.ts";
+import { EventStream, isEventStream } from "./event_stream.ts";
 import type { Handler } from "./guard.ts";
+import type { RequestControl } from "./listen_types.ts";
 import { peerStreamResets } from "./peer_streams.ts";
+
+/** An event stream may be a response that is about to end, so it gets this long. */
+export const GRACE_MS = 3_000;
+/** A client has this long to read the end of its event stream. */
+const STREAM_END_MS = 1_000;
+/** A client has this long to answer the close frame of its WebSocket. */
+const SOCKET_CLOSE_MS = 4_000;
+
+/** An open WebSocket. */
+export interface TrackedSocket {
+  /** Sends a close frame with the code 1001, unless one was sent before. */
+  close(): void;
+  /** Drops the connection, where the runtime can. */
+  cut(): void;
+}
+
+/** The members that release 0.8.0 has too. The others are missing if such a copy made the listener. */
+export type SharedRequests =
+  & Pick<Requests, "closesConnections" | "refuses" | "servesPeers" | "count" | "running">
+  & Partial<Pick<Requests, "drain" | "isBusy">>;
 
 /** The open listeners of `listen()` in this process. Other copies of the package use them too. */
 export const openListeners: Map<
   { shutdown(options: { readonly timeoutMs: number }): Promise<void> },
-  Requests
+  SharedRequests
 > = /* @__PURE__ */ processWide("listeners", () => new Map());
 
 /** Tracks the application's requests. Those of peers pass unchanged. */
@@ -25,14 +50,30 @@ export class Requests {
   servesPeers: boolean = false;
   /** The number of requests so far. */
   count: number = 0;
+  /** Set once the server listens. */
+  control: RequestControl | undefined;
   /** The requests whose handlers have not responded yet. */
   readonly running: Set<Request> = new Set();
-  readonly #eventStreams = new Set<ReadableStreamDefaultReader<Uint8Array>>();
+  /** The server counts the requests whose clients still await a part of the response. */
+  unsent: number = 0;
+  /** The server adds its open WebSockets, and deletes them as they close. */
+  readonly sockets: Set<TrackedSocket> = new Set();
+  /** The event streams that the server has yet to read to their end. */
+  readonly #eventStreams = new Set<EventStream>();
+  /** The event streams that were ended, and the WebSockets that were closed, with the time of their cut. */
+  readonly #cutAtMs = new Map<EventStream | TrackedSocket, number>();
+  readonly #cutStreams = new Set<EventStream>();
   readonly #peerResets = new Set<() => void>();
+  #startMs: number | undefined;
 
-  /** Whether a client has yet to read an event stream to its end. */
-  get hasEventStreams(): boolean {
-    return this.#eventStreams.size > 0;
+  /** Whether a request is running or a WebSocket is open. */
+  get isBusy(): boolean {
+    return this.running.size + this.unsent + this.sockets.size + this.#eventStreams.size > 0;
+  }
+
+  /** The number of event streams that were cut, and whose clients neither read on nor leave. */
+  get stalledStreams(): number {
+    return [...this.#cutStreams].filter(({ isOver }) => !isOver).length;
   }
 
   /** @param handler It must never throw or reject. */
@@ -54,37 +95,52 @@ export class Requests {
     };
   }
 
-  /** Ends the responses that need never end by themselves: event streams and peers' streams. */
-  endStreams(): void {
-    for (const source of this.#eventStreams) source.cancel().catch(() => {});
+  /**
+   * Ends the WebSockets and the event streams of GETs that are due. A drain calls it repeatedly.
+   *
+   * @returns The time since the first call, which is the drain's start.
+   */
+  drain(nowMs: number): number {
+    const elapsedMs = nowMs - (this.#startMs ??= nowMs);
+    this.closesConnections = true;
+    for (const socket of this.sockets) {
+      if (this.#cutAtMs.has(socket)) continue;
+      this.#cutAtMs.set(socket, nowMs + SOCKET_CLOSE_MS);
+      socket.close();
+    }
+    for (const stream of elapsedMs >= GRACE_MS ? this.#eventStreams : []) {
+      if (!stream.reconnects || this.#cutAtMs.has(stream)) continue;
+      this.#cutAtMs.set(stream, nowMs + STREAM_END_MS);
+      stream.end(this.control!);
+    }
+    for (const [one, atMs] of this.#cutAtMs) if (nowMs >= atMs) this.#cut(one);
+    return elapsedMs;
+  }
+
+  /** Resets the streams of peers, which never end by themselves. */
+  resetPeers(): void {
     for (const reset of this.#peerResets) reset();
+  }
+
+  /** Breaks off the event streams, for a server that cannot drop its connections. */
+  failEventStreams(): void {
+    for (const stream of this.#eventStreams) stream.fail(this.control!);
+  }
+
+  #cut(one: EventStream | TrackedSocket): void {
+    this.#cutAtMs.delete(one);
+    if (!(one instanceof EventStream)) return void (this.sockets.delete(one) && one.cut());
+    if (this.#eventStreams.delete(one)) this.#cutStreams.add(one);
+    this.control!.cut(one.request, one.env);
   }
 
   #outgoing(response: Response, request: Request, env: unknown): Response {
     if (response.status === 101) return response;
-    const isEventStream = response.headers.get("content-type")?.startsWith("text/event-stream");
-    if (isEventStream && request.method !== "HEAD" && response.body?.locked === false) {
-      response = new Response(this.#endable(response.body), response);
+    if (isEventStream(response) && request.method !== "HEAD") {
+      const { body } = new EventStream(response, request, env, this.#eventStreams);
+      response = new Response(body, response);
     }
     return this.closesConnections ? lastOnConnection(response, request, env) : response;
-  }
-
-  #endable(body: ReadableStream<Uint8Array>): ReadableStream<Uint8Array> {
-    const source = body.getReader();
-    const forget = () => this.#eventStreams.delete(source);
-    return new ReadableStream({
-      pull: async (sink) => {
-        // Not earlier, as a runtime may drop the response to a client that has left.
-        this.#eventStreams.add(source);
-        const { done, value } = await source.read().catch((error) => {
-          forget();
-          throw error;
-        });
-        if (!done) sink.enqueue(value);
-        else if (forget()) sink.close();
-      },
-      cancel: (reason) => (forget(), source.cancel(reason)),
-    }, { highWaterMark: 0 });
   }
 }
 

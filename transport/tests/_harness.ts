@@ -24,7 +24,8 @@ export const isDeno: boolean = "Deno" in globalThis;
 
 /** {@link listen} on `node:http2`, which Bun otherwise uses only with TLS. */
 export async function listenOnNode(options: ListenOptions): Promise<Listener> {
-  return createListener(await listenNode(options), new Requests(), options.signal);
+  const requests = new Requests();
+  return createListener(await listenNode(options, requests), requests, options.signal);
 }
 
 /** Route for packets. */

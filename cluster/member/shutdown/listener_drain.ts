@@ -6,7 +6,7 @@
 import { systemClock } from "../../../kit/clock.ts";
 import { processWide } from "../../../kit/process_wide.ts";
 import { pause } from "../../../kit/scheduling/clock_waits.ts";
-import { openListeners, type Requests } from "../../../transport/server/requests.ts";
+import { openListeners, type SharedRequests } from "../../../transport/server/requests.ts";
 import type { CloseOptions, DrainContext } from "./request_drain.ts";
 
 /** A load balancer gets this long after the signal to notice that the member is not ready. */
@@ -51,7 +51,7 @@ export async function closeWithListeners(
   const own: ClosingMember = { context: undefined, isClosed: false, isMounted };
   const some = (holds: (member: ClosingMember) => boolean) => closing.values().some(holds);
 
-  const linger = async (requests: Requests): Promise<void> => {
+  const linger = async (requests: SharedRequests): Promise<void> => {
     const untilMs = startMs + Math.min(LINGER_MS, drainTimeoutMs / 4);
     for (let count = 0; count !== requests.count && clock.now() < untilMs;) {
       count = requests.count;
@@ -65,11 +65,13 @@ export async function closeWithListeners(
       if (lingers) await linger(requests);
       if (requests.servesPeers && some(({ isMounted }) => isMounted)) {
         // Locks and objects work best while peers reach the member.
+        const drainWhile = (holds: () => boolean) =>
+          wait(() => (requests.drain?.(performance.now()), holds()));
         const running = [...requests.running];
-        await wait(() => running.some((request) => requests.running.has(request)));
+        await drainWhile(() => running.some((request) => requests.running.has(request)));
         if (some(({ isMounted, context }) => isMounted && context?.needsServer === true)) {
           requests.refuses = true;
-          return await wait(() => requests.running.size > 0);
+          return await drainWhile(() => requests.isBusy ?? requests.running.size > 0);
         }
       }
       await listener.shutdown({ timeoutMs: leftMs() });

@@ -109,6 +109,38 @@ describe("closeWithListeners()", needs("net"), () => {
     await Promise.all([a.end(), b.end()]);
   });
 
+  it(
+    "ends a GET's event stream, and awaits a POST's, on a port that stays open",
+    SLOW,
+    async () => {
+      const sinks = {};
+      const aborted = Promise.withResolvers();
+      await using shared = await listen({
+        fetch({ url, method, signal }) {
+          if (url.endsWith(BASE_PATH)) return respond();
+          signal.addEventListener("abort", () => aborted.resolve(method));
+          const start = (sink) => (sinks[method] = sink).enqueue(new TextEncoder().encode("a"));
+          const headers = { "content-type": "text/event-stream" };
+          return new Response(new ReadableStream({ start }), { headers });
+        },
+      });
+      await statusOf(shared, BASE_PATH);
+      const [events, answer] = await Promise.all(
+        ["GET", "POST"].map((method) => fetch(`http://${shared.addr}/`, { method })),
+      );
+      const member = closingMember({ isMounted: true, needsServer: true });
+      let isDrained = false;
+      member.drained.then(() => isDrained = true);
+      member.handOff();
+      assertEquals([await aborted.promise, await events.text()], ["GET", "a"]);
+      assertEquals([await statusOf(shared, BASE_PATH), isDrained], [204, false]);
+      sinks.POST.close();
+      assertEquals(await answer.text(), "a");
+      await member.drained;
+      await member.end();
+    },
+  );
+
   it("keeps a port open for peers that need the member", SLOW, async () => {
     await using shared = await listen({ fetch: respond });
     await using other = await listen({ fetch: respond });

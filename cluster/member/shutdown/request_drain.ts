@@ -1,7 +1,7 @@
 import type { CallOptions } from "../../../kit/calls.ts";
 import type { Logger } from "../../../kit/logger.ts";
 
-/** Objects close their sockets this long before `drain`. A Deno server that stops in the same turn replaces the code. */
+/** Objects have this long to begin closing their sockets before `drain`, which then waits for the close frames. */
 export const SOCKETS_CLOSE_MS = 10;
 
 /** The argument of {@link CloseOptions.drain}. */

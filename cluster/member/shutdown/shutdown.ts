@@ -225,7 +225,7 @@ export class Shutdown {
       runtime.isShutdownPending = true;
       runtime.watchers.changedSoon();
       const beginMs = runtime.clock.now() + SOCKETS_CLOSE_MS;
-      await wait(() => runtime.clock.now() < beginMs);
+      await wait(() => runtime.clock.now() < beginMs || runtime.shutdown.isRunning("closeFrames"));
     }
     this.#requests.begin({
       get needsServer() {

@@ -91,6 +91,7 @@ export class Host {
     const { gateway, owner } = this;
     const { shutdown } = this.#context;
     let busyPartitions = 0;
+    shutdown.add("closeFrames", { isRunning: () => gateway.closing.isAwaited });
     shutdown.add("quiet", {
       stop: () => {
         busyPartitions = owner.ownedPartitions.size;
@@ -130,7 +131,7 @@ export class Host {
       return clock.now() < untilMs && (gateway.isBusy || isResponding());
     });
     owner.leave();
-    await waitWhile(() => owner.ownedPartitions.size > 0);
+    await waitWhile(() => owner.ownedPartitions.size > 0 || gateway.closing.isAwaited);
   }
 
   #close(): void {

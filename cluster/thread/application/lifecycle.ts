@@ -244,7 +244,9 @@ export class ThreadLifecycle implements MemberLifecycle {
     if (runtime === undefined) return;
     runtime.isShutdownPending = true;
     runtime.watchers.changedSoon();
-    await pause(runtime.clock, SOCKETS_CLOSE_MS);
+    do await pause(runtime.clock, SOCKETS_CLOSE_MS); while (
+      runtime.shutdown.isRunning("closeFrames")
+    );
   }
 
   #beginShutdown(): void {

@@ -4,6 +4,7 @@ import { LogThrottle } from "../../../../kit/logger.ts";
 import { Tally } from "../../../../kit/pure/tally.ts";
 import { GATEWAY_TIMEOUT_MS } from "../limits.ts";
 import type { Link } from "../wire/link.ts";
+import { ClosingSockets } from "./closing.ts";
 import { type ConnectionHost, OwnerConnection } from "./owner_connection.ts";
 import type { Target } from "./pending.ts";
 import { Route, type RouteHost } from "./route.ts";
@@ -24,6 +25,7 @@ export class Gateway implements ConnectionHost, RouteHost {
   readonly routes: Map<number, Route> = new Map();
   readonly sockets: Map<number, GatewaySocket> = new Map();
   readonly ticking: Set<GatewaySocket> = new Set();
+  readonly closing: ClosingSockets;
   readonly failures: Tally = new Tally();
   /** Whether the member is closing, and only finishes work in progress. */
   isDraining: boolean = false;
@@ -47,6 +49,7 @@ export class Gateway implements ConnectionHost, RouteHost {
   constructor(context: Engine, connect: (addr: string | undefined) => Link) {
     this.#context = context;
     this.clock = context.clock;
+    this.closing = new ClosingSockets(context.clock);
     this.#connect = connect;
     this.#tickedMs = context.clock.now();
     this.#processId = Math.floor(context.random() * 2 ** 52);
@@ -186,6 +189,7 @@ export class Gateway implements ConnectionHost, RouteHost {
 
   /** Closes all sockets, so that their clients reconnect to other members. */
   closeSockets(): void {
+    this.closing.begin();
     for (const { sockets } of this.routes.values()) {
       for (const one of sockets) this.#closeForRestart(one);
     }

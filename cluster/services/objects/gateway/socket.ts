@@ -3,6 +3,7 @@ import type { Clock } from "../../../../kit/clock.ts";
 import { MAX_MESSAGE_BYTES, MIB, REQUEST_TIMEOUT_MS } from "../limits.ts";
 import type { Link } from "../wire/link.ts";
 import type { Message } from "../wire/messages.ts";
+import type { ClosingSockets } from "./closing.ts";
 import type { Target } from "./pending.ts";
 
 /** Limits client messages that the object has not finished: the largest message, plus a margin. */
@@ -31,6 +32,7 @@ export interface SocketRegistry {
   readonly sockets: Map<number, GatewaySocket>;
   /** The sockets that have a deadline. */
   readonly ticking: Set<GatewaySocket>;
+  readonly closing: ClosingSockets;
   /** Logs that the server has not passed on a socket which its object accepted. */
   reportUnopened(target: Target): void;
 }
@@ -102,6 +104,7 @@ export class GatewaySocket implements SocketListener {
   }
 
   closed(code: number, reason: string): void {
+    this.#registry.closing.confirm(this);
     this.#client = undefined;
     this.#forwardClose(code, reason);
   }
@@ -137,7 +140,9 @@ export class GatewaySocket implements SocketListener {
   close(code: number, reason: string): void {
     const client = this.#client;
     this.#closeStatus ??= [code, reason];
-    this.closed(code, reason);
+    this.#client = undefined;
+    this.#forwardClose(code, reason);
+    if (client !== undefined) this.#registry.closing.add(this);
     client?.close(code, reason);
   }
 

@@ -154,6 +154,33 @@ describe("objects: sockets", () => {
     assertEquals(code, 1012);
   });
 
+  for (const hasDrain of [true, false]) {
+    it(`a gateway that closes waits for answers to its close frames, but not for a silent client (drain: ${hasDrain})`, async () => {
+      const { env } = await room(0);
+      const listeners = [];
+      for (const _ of range(4)) {
+        const accept = (listener) => {
+          listeners.push(listener);
+          listener.opened({ send() {}, close() {}, bufferedBytes: () => 0 });
+          return new Response(null);
+        };
+        const request = new Request("http://localhost/", { headers: HANDSHAKE });
+        await env.third.get("k").fetch(request, { [ACCEPT]: accept });
+      }
+      let hasStopped = false;
+      const stop = () => hasStopped = true;
+      const closed = env.third.cluster.close(hasDrain ? { drain: stop } : {}).then(stop);
+      for (const listener of listeners.slice(1)) {
+        await env.advance(900);
+        assertEquals(hasStopped, false);
+        listener.closed(1012, "");
+      }
+      await env.advance(1_200);
+      assertEquals(hasStopped, true);
+      await closed;
+    });
+  }
+
   it("a client that is 1 MiB behind and reads nothing is closed with 1013; one that reads stays", async () => {
     const { env, clients } = await room(2);
     for (const client of clients) client.onMessage = ({ length }) => client.unreadBytes += length;
