@@ -25,14 +25,8 @@ export function socketOf(response: Response): WebSocket | undefined {
   return privateOf(response, "[[associated_ws]]") as WebSocket | undefined;
 }
 
-/** The public getter makes Deno print a warning about `--unstable-no-legacy-abort`. */
-export function signalOf(request: Request): AbortSignal {
-  return privateOf(request, "signal", Request.prototype) as AbortSignal ?? request.signal;
-}
-
 /** Aborts a request's signal, as a disconnect does. */
-export function abortRequest(request: Request): void {
-  const signal = signalOf(request);
+export function abortRequest({ signal }: Request): void {
   const abort = privateOf(signal, "[[signalAbort]]", AbortSignal.prototype);
   if (typeof abort === "function") abort.call(signal, disconnected());
   else dispatchAbort(signal, disconnected());

@@ -10,7 +10,7 @@
  */
 import { httpVersionMajor } from "../http2/http_version.ts";
 import { GOING_AWAY } from "../websocket/handshake.ts";
-import { abortRequest, signalOf, socketOf, staticBodyOf, streamed } from "./deno_internals.ts";
+import { abortRequest, socketOf, staticBodyOf, streamed } from "./deno_internals.ts";
 import type { BindOptions, MemberPort, Relay, RuntimeServer } from "./listen_types.ts";
 import { GRACE_MS, isFromPeer, type Requests, unavailable } from "./requests.ts";
 
@@ -24,7 +24,7 @@ const SLOW_BYTES_PER_MS = 16;
 /** The time allowed for an HTTP/2 client to acknowledge a response, or to answer GOAWAY. */
 const ROUND_TRIP_MS = 250;
 /** A late HTTP/2 request waits this long for the earlier ones to end. */
-const HOLD_MS = 1_000;
+const HOLD_MS = 3_000;
 const POLL_MS = 20;
 
 interface DenoAddr {
@@ -118,7 +118,7 @@ export function listenDeno(
       fragileAtMs = performance.now();
     } else if (isBareHttp2(request)) {
       safe.add(request);
-      const signal = signalOf(request);
+      const { signal } = request;
       const untilMs = performance.now() + HOLD_MS;
       while (performance.now() < portClosedAtMs + ROUND_TRIP_MS) {
         if (portClosedAtMs === Infinity && performance.now() >= untilMs) return unavailable();
