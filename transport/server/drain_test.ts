@@ -41,6 +41,8 @@ async function serve(protocol) {
         if (kind === "finite") {
           workEnd.then(() => signal.aborted || (sink.enqueue(bytesOf("last;")), sink.close()));
         }
+        // This just exceeds the window of an HTTP/2 stream.
+        if (kind === "burst") sink.enqueue(new Uint8Array(66_000));
         if (kind === "failing") signal.addEventListener("abort", () => sink.error(signal.reason));
       },
       pull: (sink) => void (kind === "flood" && sink.enqueue(new Uint8Array(65_536))),
@@ -227,6 +229,12 @@ const TABLE = {
     gone: leaves("GET", "/events/endless", DISCONNECT),
     async silent(row) {
       (await row.start("GET", "/events/flood")).stall();
+      await row.shutdown();
+      assertEquals(row.seen, DISCONNECT);
+    },
+    async "silent, with little left to read"(row) {
+      (await row.request("GET", "/events/burst")).stall();
+      await eventually("the request", () => row.arrivals.events);
       await row.shutdown();
       assertEquals(row.seen, DISCONNECT);
     },
