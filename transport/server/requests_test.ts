@@ -62,6 +62,18 @@ describe("the requests of a drain", () => {
     assertEquals(requests.isBusy, false);
   });
 
+  it("are the last on their HTTP/1 connections, and keep their own responses", () => {
+    const requests = new Requests();
+    const response = new Response("a");
+    const respond = () =>
+      requests.tracking(() => response)(new Request("http://a/"), {
+        incoming: { httpVersionMajor: 1 },
+      });
+    assertEquals([respond().headers.get("connection"), requests.servesPeers], [null, false]);
+    requests.drain(0);
+    assertEquals([respond() === response, response.headers.get("connection")], [true, "close"]);
+  });
+
   it("include each WebSocket for 4 s from its own close frame", () => {
     const { requests, log, at } = draining();
     const open = (name) => {
