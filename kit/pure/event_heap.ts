@@ -79,6 +79,12 @@ export class EventHeap {
     return this.#heap[0]?.at ?? Infinity;
   }
 
+  /** The instant of the first pending event, or `Infinity`. */
+  get firstAt(): number {
+    for (; this.#heap[0]?.task === NOTHING; this.#cancelled--) this.#pop();
+    return this.nextAt;
+  }
+
   /** Removes the first event at or before `until`; `undefined` when there is none. */
   take(until: number): Task | undefined {
     for (let top = this.#heap[0]; top !== undefined && top.at <= until; top = this.#heap[0]) {

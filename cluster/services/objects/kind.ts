@@ -1,4 +1,5 @@
 import { misuse, withDefaults } from "../../../kit/pure/options.ts";
+import { ALARM_CONCURRENCY } from "./limits.ts";
 import type { ObjectsOptions, Self } from "./types.ts";
 import { assertName } from "./values.ts";
 import { assertBoolean, assertFunction, assertRange } from "../../../kit/pure/arguments.ts";
@@ -18,13 +19,17 @@ export function kindOf(name: string, make: Kind["make"], options: ObjectsOptions
     idleMs: 60_000,
     sockets: "close",
     keysInMetrics: false,
+    alarmConcurrency: ALARM_CONCURRENCY,
   });
-  const { idleMs, sockets } = settings;
+  const { idleMs, sockets, alarmConcurrency } = settings;
   assertFunction(action, "make", make);
   for (const flag of ["storage", "keysInMetrics"] as const) {
     assertBoolean(action, flag, settings[flag]);
   }
   assertRange(action, "idleMs", idleMs, { type: "number", min: 1 });
+  if (alarmConcurrency !== Infinity) {
+    assertRange(action, "alarmConcurrency", alarmConcurrency, { type: "integer", min: 1 });
+  }
   if (sockets !== "close" && sockets !== "resend") {
     throw new TypeError(misuse(action, `'sockets' must be "close" or "resend"`, sockets));
   }

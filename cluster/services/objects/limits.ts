@@ -23,6 +23,10 @@ export const SHUTDOWN_RESERVE_MS = 8_000;
  * How long an owner waits for the gateways, before it serves and before it releases a partition.
  */
 export const GATEWAY_TIMEOUT_MS = 1_000;
+/** The default of `alarmConcurrency`. */
+export const ALARM_CONCURRENCY = 256;
+/** Alarms that wait this long for their turn are reported. */
+export const ALARM_BACKLOG_MS = 60_000;
 /** An `alarm` handler that runs for this long is reported. */
 export const HUNG_ALARM_MS = 600_000;
 /** Interval at which all deadlines are checked, so that no request needs its own timer. */

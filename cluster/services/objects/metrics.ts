@@ -2,6 +2,7 @@ import { FailedReads } from "../../../metrics/_failed_reads.ts";
 import { OwnRegistry } from "../../../metrics/_own_registry.ts";
 import { pulled, type PulledOptions, type Sample } from "../../../metrics/_pulled.ts";
 import type { Host } from "./host.ts";
+import type { AlarmQueue } from "./owner/alarm_queue.ts";
 
 function busiest(samples: Sample[]): readonly Sample[] {
   return samples.sort(([, a], [, b]) => b - a).slice(0, 10);
@@ -29,6 +30,8 @@ export function metricsOf({ gateway, owner }: Host): OwnRegistry {
         .map(({ kind, key, activation }) => [{ kind, key }, activation!.events]),
     );
   };
+  const ofAlarms = (read: (queue: AlarmQueue) => number) => () =>
+    busiest([...owner.alarmQueues.values()].map((queue) => [{ kind: queue.kind }, read(queue)]));
   add("live", "Objects in the memory of this member", live);
   add("sockets", "WebSockets whose gateway is this member", () => gateway.sockets.size);
   add("waiting", "Requests that wait here for an owner", () => gateway.waiting);
@@ -41,5 +44,12 @@ export function metricsOf({ gateway, owner }: Host): OwnRegistry {
   add("failed_total", "Requests at this gateway that got no response from an object", byReason);
   add("events_total", "Calls, requests, messages and alarms of the ten busiest kinds", byKind);
   add("key_events", "Events of the ten busiest live objects since each started", byKey);
+  add("alarms_running", "Alarms that count toward alarmConcurrency", ofAlarms((q) => q.running));
+  add("alarms_waiting", "Due alarms that wait for their turn", ofAlarms((q) => q.waiting));
+  add(
+    "alarm_delay_seconds",
+    "How long the first waiting alarm has been due",
+    ofAlarms(({ delayMs }) => delayMs / 1_000),
+  );
   return registry;
 }

@@ -181,4 +181,6 @@ export interface ObjectsOptions {
   readonly sockets?: "close" | "resend";
   /** Whether metrics name the ten busiest keys. Keys may be secrets, and each makes a time series. @default {false} */
   readonly keysInMetrics?: boolean;
+  /** How many `alarm` handlers of this kind a member runs at a time: an integer from 1, or `Infinity`. Other due alarms wait, the longest overdue first. @default {256} */
+  readonly alarmConcurrency?: number;
 }

@@ -7,6 +7,7 @@ import { DeadlineTimer } from "../../../../kit/scheduling/deadline_timer.ts";
 import { EventHeap, type Scheduled } from "../../../../kit/pure/event_heap.ts";
 import { storedAlarmKey } from "../stored_format.ts";
 import { HUNG_ALARM_MS } from "../limits.ts";
+import { type AlarmQueues, type AlarmSource, REPORT_INTERVAL_MS } from "./alarm_queue.ts";
 import { idOf, type ObjectId } from "./slot_id.ts";
 import type { EventSink } from "./event.ts";
 import type { OwnerServices } from "./services.ts";
@@ -16,8 +17,6 @@ const FIRST_RETRY_MS = 1_000;
 const MAX_RETRY_MS = 300_000;
 /** The wall clock may be set while a timer runs. */
 const MAX_SLEEP_MS = 10_000;
-/** Health drops a problem that is not raised again. */
-const REPORT_INTERVAL_MS = 10_000;
 
 /** The storage key of an alarm. */
 export function alarmKey({ kind, key }: ObjectId, name: string): string {
@@ -32,6 +31,8 @@ interface Alarm extends ObjectId {
   /** What `make` set while this alarm was due. */
   nextDueMs?: number | undefined;
   next?: Scheduled;
+  /** Removes it from its kind's queue. */
+  withdraw?: (() => void) | undefined;
 }
 
 type Services = Pick<OwnerServices, "clock" | "wallMs" | "ticking" | "reportHungAlarm">;
@@ -42,10 +43,19 @@ export interface AlarmTarget extends EventSink {
   hasUnflushedAlarm(name: string): boolean;
 }
 
+/** Options of {@link Alarms}. */
+export interface AlarmsOptions {
+  readonly services: Services;
+  readonly queues: AlarmQueues;
+  readonly targetOf: (object: ObjectId) => AlarmTarget;
+  /** Whether the partition waits to move, or its member closes. */
+  readonly isLeaving: () => boolean;
+}
+
 /** Calls the handlers of alarms until they succeed, one at a time for each alarm. */
-export class Alarms {
+export class Alarms implements AlarmSource {
   readonly #services: Services;
-  readonly #targetOf: (object: ObjectId) => AlarmTarget;
+  readonly #options: AlarmsOptions;
   readonly #byObject = new Map<string, Map<string, Alarm>>();
   /** The storage keys of the alarms whose handlers are queued or running. */
   readonly #running = new Set<string>();
@@ -56,11 +66,14 @@ export class Alarms {
   #isLoading = false;
   #isStopped = false;
 
-  constructor(services: Services, targetOf: (object: ObjectId) => AlarmTarget) {
-    this.#services = services;
-    this.#targetOf = targetOf;
-    const { clock } = services;
+  constructor(options: AlarmsOptions) {
+    this.#options = options;
+    const { clock } = this.#services = options.services;
     this.#timer = new DeadlineTimer({ clock, expired: () => this.#wake(), fired: () => {} });
+  }
+
+  get isPaused(): boolean {
+    return this.#options.isLeaving();
   }
 
   /** Yields 1 for each stored alarm. None fires before all are loaded. */
@@ -99,8 +112,8 @@ export class Alarms {
 
   #put(id: string, name: string, alarm: Alarm | undefined): void {
     const alarms = this.#byObject.get(id) ?? new Map<string, Alarm>();
-    const before = alarms.get(name)?.next;
-    if (before !== undefined) this.#heap.cancel(before);
+    const before = alarms.get(name);
+    if (before !== undefined) this.#unschedule(before);
     if (alarm === undefined) alarms.delete(name);
     else {
       alarms.set(name, alarm);
@@ -123,6 +136,7 @@ export class Alarms {
   stop(): void {
     this.#isStopped = true;
     this.#timer.cancel();
+    for (const queue of this.#options.queues.values()) queue.remove(this);
   }
 
   get #wallMs(): number {
@@ -130,9 +144,15 @@ export class Alarms {
   }
 
   #schedule(alarm: Alarm, atMs: number): void {
-    if (alarm.next !== undefined) this.#heap.cancel(alarm.next);
-    alarm.next = this.#heap.add(atMs, { run: () => this.#fire(alarm) });
+    this.#unschedule(alarm);
+    alarm.next = this.#heap.add(atMs, { run: () => this.#enqueue(alarm, atMs) });
     this.#wakeBy(atMs);
+  }
+
+  #unschedule(alarm: Alarm): void {
+    if (alarm.next !== undefined) this.#heap.cancel(alarm.next);
+    alarm.withdraw?.();
+    alarm.withdraw = undefined;
   }
 
   #wakeBy(wallMs: number): void {
@@ -154,18 +174,27 @@ export class Alarms {
     if (this.#heap.size > 0) this.#wakeBy(this.#heap.nextAt);
   }
 
+  #enqueue(alarm: Alarm, atMs: number): void {
+    const queue = this.#options.queues.of(alarm.kind);
+    // A move can wait for long. Without a backlog, it delays an alarm only as it delays a call.
+    if (this.isPaused && queue.isClear) return this.#fire(alarm);
+    alarm.withdraw = queue.add(this, atMs, { run: () => this.#fire(alarm) });
+  }
+
   #fire(alarm: Alarm): void {
     const { name, dueMs } = alarm;
     const storageKey = alarmKey(alarm, name);
     if (this.#running.has(storageKey)) return; // `end` schedules it again
     this.#running.add(storageKey);
     alarm.hasFired = true;
-    const slot = this.#targetOf(alarm);
-    const unwatch = this.#watch(alarm, slot);
+    const freePlace = this.#options.queues.of(alarm.kind).enter();
+    const slot = this.#options.targetOf(alarm);
+    const unwatch = this.#watch(alarm, slot, freePlace);
     const current = () => this.#byObject.get(idOf(alarm))?.get(name);
     const isSet = () => current() === alarm && !slot.hasUnflushedAlarm(name);
     const end = () => {
       unwatch();
+      freePlace();
       this.#running.delete(storageKey);
       const next = current();
       if (next === alarm) {
@@ -196,7 +225,7 @@ export class Alarms {
   }
 
   /** Reports a handler that hangs, until the returned function is called. */
-  #watch({ kind, name }: Alarm, slot: AlarmTarget): () => void {
+  #watch({ kind, name }: Alarm, slot: AlarmTarget, onHung: () => void): () => void {
     const { clock, ticking } = this.#services;
     const hungAtMs = clock.now() + HUNG_ALARM_MS;
     let reportAtMs = hungAtMs;
@@ -205,6 +234,7 @@ export class Alarms {
         if (nowMs < reportAtMs) return;
         if (reportAtMs === hungAtMs) {
           slot.warn("an alarm cannot fire again, as its handler has not ended", { name });
+          onHung();
         }
         reportAtMs = nowMs + REPORT_INTERVAL_MS;
         this.#services.reportHungAlarm(kind);

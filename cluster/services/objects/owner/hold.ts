@@ -44,6 +44,11 @@ export class Hold {
     this.#release = release;
   }
 
+  /** Whether a move or a shutdown waits for the partition to be quiet, or is about to begin. */
+  get isLeaving(): boolean {
+    return this.#waits.size > 0 || this.startMs < Infinity;
+  }
+
   /** Whether an event must wait. The chains of running handlers began before the hold, so they pass. */
   holds({ chainStartMs = Infinity }: Chain): boolean {
     return chainStartMs > this.startMs && !this.#isClosed;

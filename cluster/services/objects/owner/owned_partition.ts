@@ -1,6 +1,7 @@
 import { ALARMS } from "../../../store/core/keys.ts";
 import { isStored } from "../../../store/partition_data.ts";
 import { DRAIN_TIMEOUT_MS, GATEWAY_TIMEOUT_MS } from "../limits.ts";
+import type { AlarmQueues } from "./alarm_queue.ts";
 import { Alarms } from "./alarms.ts";
 import type { ObjectEvent } from "./event.ts";
 import type { Activation } from "./activation.ts";
@@ -26,6 +27,7 @@ export interface OwnedPartitionOptions {
   readonly engine: Engine;
   readonly services: OwnerServices;
   readonly pools: ActivationPools;
+  readonly alarmQueues: AlarmQueues;
   readonly socketQuery: SocketQuery;
   /** By partition, the token under which an activation last ended. Shared, as the next instance may have the same token. */
   readonly deactivationTokens: Map<number, number>;
@@ -60,7 +62,12 @@ export class OwnedPartition implements AttachmentHost, PartitionScope {
     this.#services = options.services;
     this.partition = partition;
     this.token = token;
-    this.alarms = new Alarms(options.services, (object) => this.slot(object));
+    this.alarms = new Alarms({
+      services: options.services,
+      queues: options.alarmQueues,
+      targetOf: (object) => this.slot(object),
+      isLeaving: () => this.hold.isLeaving || options.isClosing(),
+    });
     this.hold = new Hold(options.services, () => {
       for (const slot of this.#slots.values()) slot.admitHeld();
       this.#advance();

@@ -5,6 +5,8 @@ import type { Link } from "../wire/link.ts";
 import { OwnerServices } from "./services.ts";
 import { SocketQuery } from "./socket_query.ts";
 import { type ConnectionOwner, GatewayConnection } from "./gateway_connection.ts";
+import { AlarmQueues } from "./alarm_queue.ts";
+import { ALARM_CONCURRENCY } from "../limits.ts";
 import { ActivationLimit } from "./activation_limit.ts";
 import { ActivationPools } from "./activation_pool.ts";
 import { OwnedPartition, type OwnedPartitionOptions } from "./owned_partition.ts";
@@ -20,6 +22,7 @@ export const PROCESS_MEMORY: ComponentKey<ProcessMemory> = { name: "process memo
 export class Owner implements ConnectionOwner {
   readonly services: OwnerServices;
   readonly pools: ActivationPools;
+  readonly alarmQueues: AlarmQueues;
   readonly ownedPartitions: Map<number, OwnedPartition> = new Map();
   readonly gateways: Set<GatewayConnection> = new Set();
   readonly #context: MemberEngine;
@@ -39,10 +42,18 @@ export class Owner implements ConnectionOwner {
           ),
       ),
     );
+    // A member that has just joined may yet declare the kind, with a lower bound.
+    this.alarmQueues = new AlarmQueues(
+      this.services,
+      (kind) =>
+        this.pools.get(kind)?.kind.alarmConcurrency ??
+          (this.services.isStarting ? 0 : ALARM_CONCURRENCY),
+    );
     this.#partitionOptions = {
       engine: context,
       services: this.services,
       pools: this.pools,
+      alarmQueues: this.alarmQueues,
       socketQuery: new SocketQuery(context),
       deactivationTokens: new Map(),
       isClosing: () => this.#isClosing,

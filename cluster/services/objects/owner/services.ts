@@ -5,7 +5,7 @@ import { type Loads, loadsOf } from "../../../member/procedures/loads.ts";
 import { shown } from "../../../../kit/pure/words.ts";
 import type { Clock } from "../../../../kit/clock.ts";
 import { type LogFields, type Logger, LogThrottle } from "../../../../kit/logger.ts";
-import { HUNG_ALARM_MS, SHUTDOWN_RESERVE_MS, TICK_MS } from "../limits.ts";
+import { ALARM_BACKLOG_MS, HUNG_ALARM_MS, SHUTDOWN_RESERVE_MS, TICK_MS } from "../limits.ts";
 import type { ObjectId } from "./slot_id.ts";
 import { Wakeups } from "./wakeups.ts";
 import type { Engine } from "../../../coordination/engine.ts";
@@ -105,6 +105,16 @@ export class OwnerServices {
         `${
           nameOf(local.member)
         }: find its key in that member's log, and add a timeout to what hangs`,
+    );
+  }
+
+  /** Shows in health that due alarms wait for their turn. */
+  reportAlarmBacklog(kind: string): void {
+    const { monitor, local } = this.#context;
+    monitor.raise(
+      `alarm backlog of ${kind}`,
+      `alarms of object kind ${shown(kind)} have waited for over ${ALARM_BACKLOG_MS / 1_000} s on ` +
+        `${nameOf(local.member)}: raise alarmConcurrency, or spread their dates`,
     );
   }
 

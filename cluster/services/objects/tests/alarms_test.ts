@@ -3,6 +3,7 @@ import { assert, assertEquals, assertLessOrEqual, assertMatch, assertRejects } f
 import { describe, it } from "node:test";
 import { SimProcess } from "../../../coordination/memory/process.ts";
 import { VirtualTime } from "../../../coordination/memory/virtual_time.ts";
+import { AlarmQueues } from "../owner/alarm_queue.ts";
 import { Alarms } from "../owner/alarms.ts";
 import type { ObjectEvent } from "../owner/event.ts";
 import { range, TestCluster } from "./_harness.ts";
@@ -145,13 +146,16 @@ describe("objects: alarms", () => {
       clock: new SimProcess(time).clock,
       wallMs: () => time.nowMs,
       ticking: new Set(),
+      defer: (act) => clocks.clock.setTimer(0, act),
     };
     const slot = () => ({
       warn() {},
       hasUnflushedAlarm: () => false,
       dispatch: (event: ObjectEvent) => event.threw(triedMs.push(time.nowMs)),
     });
-    new Alarms(clocks, slot).set({ kind: "a", key: "b" }, "c", 0);
+    const queues = new AlarmQueues(clocks, () => 1);
+    new Alarms({ services: clocks, queues, targetOf: slot, isLeaving: () => false })
+      .set({ kind: "a", key: "b" }, "c", 0);
     await time.advance(86_400_000);
     assertEquals(Math.round(triedMs.at(-1)! - triedMs.at(-2)!), 300_000);
     assertLessOrEqual(time.nowMs - triedMs.at(-1)!, 300_000);
