@@ -146,6 +146,7 @@ import "../cluster/services/objects/owner/gateway_connection_test.ts";
 import "../cluster/services/objects/owner/owned_data_test.ts";
 import "../cluster/services/objects/owner/socket_query_test.ts";
 import "../cluster/services/objects/owner/sorted_names_test.ts";
+import "../cluster/services/objects/tests/alarm_bursts_test.ts";
 import "../cluster/services/objects/tests/busy_moves_test.ts";
 import "../cluster/services/objects/tests/context_test.ts";
 import "../cluster/services/objects/tests/errors_test.ts";

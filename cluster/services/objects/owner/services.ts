@@ -113,7 +113,9 @@ export class OwnerServices {
     const { monitor, local } = this.#context;
     monitor.raise(
       `alarm backlog of ${kind}`,
-      `alarms of object kind ${shown(kind)} have waited for over ${ALARM_BACKLOG_MS / 1_000} s on ` +
+      `alarms of object kind ${shown(kind)} have waited for over ${
+        ALARM_BACKLOG_MS / 1_000
+      } s on ` +
         `${nameOf(local.member)}: raise alarmConcurrency, or spread their dates`,
     );
   }
