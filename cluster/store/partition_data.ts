@@ -20,6 +20,9 @@ export type Refusal =
   /** The change adds data while a replica's member is full, or the leader's disk accepts no writes. */
   | "full";
 
+/** Entries of one group, by name. */
+export type GroupEntries = readonly (readonly [name: string, text: string])[];
+
 /** One leader epoch of one partition. A key is `groupOf(…) + name`. Reads show committed data only. */
 export interface PartitionData {
   /** The leader epoch. */
@@ -31,7 +34,9 @@ export interface PartitionData {
   /** The encoded value of a key. */
   get(key: string): string | undefined;
   /** The entries of one group by name, in no order. */
-  entries(group: string): readonly (readonly [name: string, text: string])[];
+  entries(group: string): GroupEntries;
+  /** The same in pages, each of which reads at most `maxKeys` keys. The visible entries must not change meanwhile. */
+  pages(group: string, maxKeys: number): Iterator<GroupEntries, GroupEntries>;
   /**
    * Appends an atomic change.
    *

@@ -149,6 +149,10 @@ const LEVELS = {
   collections: 9,
   /** Replicas whose disks are full compare their logs without a write, which allows reads. */
   readComparison: 9,
+  /** A tombstone clears an object's storage with one write. */
+  tombstones: 9,
+  /** Objects and partitions record the highest appended name that was deleted. */
+  appendMarks: 9,
 } as const;
 
 /** The name of a feature. */

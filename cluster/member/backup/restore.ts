@@ -221,10 +221,16 @@ export class Restore {
     if (!hasFeature(data, "collections") && live.some(([key]) => isCollectionKey(key))) {
       throw upgradePending(this.#context.state, "restore lists and sets", "collections");
     }
-    const groups = Map.groupBy(
-      live,
-      ([key]) => partitionOf(checkedPlacementKey(this.#leaders.formats, key)),
+    const { formats } = this.#leaders;
+    const groups = Map.groupBy<number, BackupEntry>(
+      live.filter(([key]) => !formats.isInEveryPartition(key)),
+      ([key]) => partitionOf(checkedPlacementKey(formats, key)),
     );
+    for (const entry of mergedForEveryPartition(formats, live)) {
+      for (const partition of partitions.keys()) {
+        groups.set(partition, [...groups.get(partition) ?? [], entry]);
+      }
+    }
     const outcomes = await Promise.all([...groups].map(async ([partition, group]) => {
       for (const entries of batchesOf(group)) {
         assertSendable(entries);
@@ -304,6 +310,18 @@ function assertSendable(batch: readonly BackupEntry[]): void {
   const fits = fitsMessage({ writes: batch, result: null }) &&
     Buffer.byteLength(JSON.stringify(batch)) <= MAX_CHANGE_BYTES;
   if (!fits) throw damaged("it has an entry of more than 160 MiB");
+}
+
+function mergedForEveryPartition(
+  formats: StoredFormats,
+  entries: readonly BackupEntry[],
+): Iterable<BackupEntry> {
+  const texts = new Map<string, string>();
+  for (const [key, text] of entries) {
+    if (!formats.isInEveryPartition(key)) continue;
+    texts.set(key, formats.mergeOf(key)!(text, texts.get(key) ?? text));
+  }
+  return texts;
 }
 
 function checkedPlacementKey(formats: StoredFormats, key: string): string {

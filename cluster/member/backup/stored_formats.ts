@@ -25,6 +25,8 @@ export interface StoredFormat {
   readonly tokenOf?: (key: string, text: string) => number;
   /** Combines a restored value with the cluster's own. That cannot be undone, so these entries are loaded last. */
   readonly merge?: (restored: string, own: string) => string;
+  /** Each partition has its own value of these keys. A restore merges all of them into every partition. */
+  readonly isInEveryPartition?: true;
 }
 
 /** The formats of stores and of all services. */
@@ -65,6 +67,10 @@ export class StoredFormats {
   mergeOf(key: string): StoredFormat["merge"] | undefined {
     const merge = this.#of(key)?.merge;
     return merge && this.placementKeyOf(key) !== undefined ? merge : undefined;
+  }
+
+  isInEveryPartition(key: string): boolean {
+    return this.#of(key)?.isInEveryPartition === true;
   }
 
   #of(key: string): StoredFormat | undefined {

@@ -34,8 +34,9 @@ export async function clearKind(kind: string, { runtime, signal }: CommandContex
     throw refusal(`${listed(missing, ", ")} did not respond, and may declare it: see status`);
   }
   // In this order, an interrupted command leaves no alarm whose object has lost its data.
-  const { alarms, storage } = kindPrefixesOf(kind);
+  const { alarms, storage, appended } = kindPrefixesOf(kind);
   await clearEntries(runtime, alarms, signal);
   await forgetAlarms(runtime, kind);
   await clearEntries(runtime, storage, signal);
+  await clearEntries(runtime, appended, signal);
 }

@@ -5,7 +5,7 @@ import { PIPES, Pipes } from "./engine/pipes.ts";
 import { OBJECT_QUERIES, ObjectQueries, OBJECTS_SERVICE } from "./engine/queries.ts";
 import { missingKinds } from "./health.ts";
 import { objectInventory, serveInventory } from "./inventory.ts";
-import { OBJECT_KEYS } from "./stored_format.ts";
+import { APPEND_MARK_KEY, OBJECT_KEYS } from "./stored_format.ts";
 import { clearKind, listObjects } from "./operator.ts";
 import type { ObjectRequest } from "./protocol.ts";
 
@@ -23,7 +23,7 @@ export const objects: Service = {
       await components.find(OBJECTS_SERVICE)?.call(request, host.partition(request.key)) ??
         { type: "refused", why: "noObjects" },
   }),
-  storedFormats: [OBJECT_KEYS],
+  storedFormats: [OBJECT_KEYS, APPEND_MARK_KEY],
   inventory: objectInventory,
   health: missingKinds,
   commands: { objects: { run: listObjects } },

@@ -89,8 +89,8 @@ export interface ObjectStorage {
   /** A frozen copy of a value. */
   get<V>(name: string): V | undefined;
   /**
-   * A snapshot of the selected entries, sorted by name. A string selects by prefix. The first call of an
-   * activation sorts all names; the cost of later calls follows the number of entries that they return.
+   * A snapshot of the selected entries, sorted by name. A string selects by prefix. The cost of a
+   * call follows the number of entries that it returns.
    *
    * @example Read the latest lines
    * ```ts
@@ -101,7 +101,7 @@ export interface ObjectStorage {
    * await using cluster = await Cluster.join({ coordination: memory() });
    * const log = objects(cluster, "log", ({ storage }) => ({
    *   add: (line: string) => storage.append(line),
-   *   latest: () => [...storage.entries({ reverse: true, limit: 2 })].map(([, line]) => line),
+   *   latest: () => storage.entries({ reverse: true, limit: 2 }).toArray().map(([, line]) => line),
    * })).get("ada");
    *
    * for (const line of ["a", "b", "c"]) await log.add(line);
@@ -110,7 +110,9 @@ export interface ObjectStorage {
    *
    * @throws {TypeError | RangeError} When an option is unknown or invalid.
    */
-  entries<V>(options?: string | EntriesOptions): IterableIterator<[name: string, value: V]>;
+  entries<V>(
+    options?: string | EntriesOptions,
+  ): IterableIterator<[name: string, value: V]> & IteratorObject<[name: string, value: V]>;
   /**
    * Sets an entry. When it throws, nothing has changed.
    *
@@ -118,7 +120,10 @@ export interface ObjectStorage {
    * @throws {ClusterError} `tooLarge`: above 1 MiB a value, or 16 MiB an object. `full`: a replica's member has 1 GiB.
    */
   set(name: string, value: unknown): void;
-  /** Sets the next free name, `#` and 15 digits, so that `entries("#")` has the order of appending. Throws as `set` does. */
+  /**
+   * Sets the next name, `#` and 15 digits, so that `entries("#")` has the order of appending. Names only grow, also after
+   * deletions. They are consecutive while the object has such an entry, but need not begin at 1. Throws as `set` does.
+   */
   append(value: unknown): void;
   /** Deletes an entry, if it is there. */
   delete(name: string): void;
@@ -132,6 +137,8 @@ export interface EntriesOptions {
   readonly prefix?: string | undefined;
   /** The inclusive lower bound of the names, also with `reverse`. @default {""} */
   readonly start?: string | undefined;
+  /** The exclusive lower bound of the names, such as the last name of the previous page. @default {undefined} no bound */
+  readonly startAfter?: string | undefined;
   /** The exclusive upper bound of the names, also with `reverse`. @default {undefined} no bound */
   readonly end?: string | undefined;
   /** Whether the highest name comes first. @default {false} */

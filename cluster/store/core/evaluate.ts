@@ -9,7 +9,7 @@ import { utf8Length } from "../../../kit/pure/utf8_length.ts";
 import { END_CURSOR } from "../table/table.ts";
 import { KEEP_VALUE, type Write, writeOf } from "./change.ts";
 import { claimOf, isRevoked, revokeAll } from "./claims.ts";
-import { CLAIMS } from "./keys.ts";
+import { CLAIMS, TOMBSTONES } from "./keys.ts";
 import type { LogTail } from "./log_tail.ts";
 import { ABSENT, type Operation, readResultOf, type Value } from "./operation.ts";
 import { Prefix } from "./prefix.ts";
@@ -145,6 +145,11 @@ export function grows(tail: LogTail, writes: readonly Write[]): boolean {
     text === null ? 0 : utf8Length(key) + utf8Length(text);
   let growth = 0;
   for (const [key, text] of writes) {
+    if (text !== null && key.startsWith(TOMBSTONES)) {
+      // The room that a tombstone frees may be used once before it is really free.
+      const group = key.slice(TOMBSTONES.length);
+      return tail.get(key).text !== null && writes.some(([key]) => key.startsWith(group));
+    }
     // The end of a claim makes no room for the value.
     if (text === KEEP_VALUE || (text === null && key.startsWith(CLAIMS))) continue;
     growth += sizeOf(key, text) - sizeOf(key, tail.get(key).text);

@@ -42,10 +42,25 @@ export const OBJECTS_NAMESPACE: string = /* @__PURE__ */ namespaceOf(
 /** The group of all objects' alarms. */
 export const ALARMS: string = /* @__PURE__ */ groupOf("alarms");
 
+/** The namespace of the records with which objects remember the name of a deleted last entry. */
+export const APPENDED_NAMESPACE: string = /* @__PURE__ */ namespaceOf(
+  /* @__PURE__ */ groupOf("appended"),
+);
+/** The key of a partition's high-water mark of appended names. */
+export const APPEND_MARK: string = /* @__PURE__ */ groupOf("append mark");
+/** The group of tombstones. Each is named after the group that it clears. */
+export const TOMBSTONES: string = /* @__PURE__ */ groupOf("tombstones");
+
 /** The prefixes of all keys of one kind of objects. */
-export function kindPrefixesOf(kind: string): { storage: string; alarms: string } {
+export function kindPrefixesOf(
+  kind: string,
+): { storage: string; alarms: string; appended: string } {
   const name = JSON.stringify(kind);
-  return { storage: `${OBJECTS_NAMESPACE},${name},`, alarms: `${ALARMS}[${name},` };
+  return {
+    storage: `${OBJECTS_NAMESPACE},${name},`,
+    alarms: `${ALARMS}[${name},`,
+    appended: `${APPENDED_NAMESPACE},${name},`,
+  };
 }
 
 /**

@@ -3,8 +3,10 @@ import { END_CURSOR, type Table } from "../table/table.ts";
 import { type Write, writeOf } from "./change.ts";
 import { namespaceOf } from "./keys.ts";
 import type { Value } from "./operation.ts";
+import { hiddenIn } from "./tombstones.ts";
 
 interface Entries {
+  readonly groups: ReadonlyMap<string, ReadonlySet<string>>;
   readonly tables: ReadonlyMap<string, Table>;
   peek(key: string): Value;
 }
@@ -16,11 +18,13 @@ export class PointInTime {
   /** The namespaces that are not completely read. The cursor is in the first. */
   readonly #namespaces: Set<string>;
   readonly #oldValues = new Map<string, Value>();
+  readonly #isHidden: ReturnType<typeof hiddenIn>;
   #cursor = 0;
 
   constructor(entries: Entries, hash: KeyHash) {
     this.#entries = entries;
     this.#hash = hash;
+    this.#isHidden = hiddenIn(entries);
     this.#namespaces = new Set(entries.tables.keys());
   }
 
@@ -36,7 +40,7 @@ export class PointInTime {
     if (!isRead) this.#oldValues.set(key, this.#entries.peek(key));
   }
 
-  /** About `maxBytes` of entries. Each is returned once. */
+  /** About `maxBytes` of entries. Each is returned once, unless a tombstone hides it. */
   next(maxBytes: number): Write[] {
     const [namespace] = this.#namespaces;
     if (namespace === undefined) return this.#nextOldValues(maxBytes);
@@ -48,14 +52,18 @@ export class PointInTime {
     return slots.map((slot) =>
       writeOf(table!.keyAt(slot), table!.textAt(slot), table!.expiry.get(slot))
     )
-      .filter(([key]) => !this.#oldValues.has(key));
+      .filter(([key], at) =>
+        !this.#oldValues.has(key) && !this.#isHidden(key, table!.positionAt(slots[at]!))
+      );
   }
 
   #nextOldValues(maxBytes: number): Write[] {
     const writes: Write[] = [];
-    for (const [key, { text, expiresAtMs }] of this.#oldValues) {
+    for (const [key, { text, position, expiresAtMs }] of this.#oldValues) {
       this.#oldValues.delete(key);
-      if (text !== null) writes.push(writeOf(key, text, expiresAtMs));
+      if (text !== null && !this.#isHidden(key, position)) {
+        writes.push(writeOf(key, text, expiresAtMs));
+      }
       if ((maxBytes -= key.length + (text?.length ?? 0)) <= 0) break;
     }
     return writes;

@@ -18,10 +18,11 @@ import {
 } from "../core/messages.ts";
 import { type Operation, REFUSED, type Result } from "../core/operation.ts";
 import type { Replica } from "../core/replica.ts";
+import { pagesOfGroup } from "../core/tombstones.ts";
 import type { WriteDelay } from "../core/write_delay.ts";
 import type { MemoryBudget } from "../memory/budget.ts";
 import { PartitionLimits } from "../memory/partition_limits.ts";
-import type { PartitionData, Refusal } from "../partition_data.ts";
+import type { GroupEntries, PartitionData, Refusal } from "../partition_data.ts";
 import type { Transfer } from "../transfer.ts";
 import type { Peers } from "../wire/peers.ts";
 import { type Assignments, parseReplicaId } from "./assignments.ts";
@@ -116,10 +117,12 @@ export class PartitionLeader implements PartitionData {
     return this.replica.entries.peek(key).text ?? undefined;
   }
 
-  entries(group: string): readonly (readonly [name: string, text: string])[] {
-    return this.replica.entries.keysOf(group).map((
-      key,
-    ) => [key.slice(group.length), this.get(key)!]);
+  entries(group: string): GroupEntries {
+    return this.pages(group, Infinity).next().value;
+  }
+
+  pages(group: string, maxKeys: number): Iterator<GroupEntries, GroupEntries> {
+    return pagesOfGroup(this.replica.entries, group, maxKeys);
   }
 
   append(writes: readonly Write[]): Promise<boolean> | Refusal {

@@ -1,5 +1,8 @@
 import type { Clock } from "../../../kit/clock.ts";
 import type { Faults } from "../../../kit/faults.ts";
+import type { Write } from "../core/change.ts";
+import { TOMBSTONES } from "../core/keys.ts";
+import { hiddenDeletions } from "../core/tombstones.ts";
 import type { ExpiryClock } from "./expiry_clock.ts";
 import type { PartitionLeader } from "./partition_leader.ts";
 import type { Replicas } from "./replicas.ts";
@@ -8,6 +11,8 @@ import type { Replicas } from "./replicas.ts";
 const SLICE_ENTRIES = 1_024;
 /** Deletions in flight, so that followers get them in slices too. */
 const MAX_IN_FLIGHT = 2 * SLICE_ENTRIES;
+/** Keys under a tombstone in one change. An object that refills and clears in a loop rarely outruns this. */
+const HIDDEN_SLICE_ENTRIES = 4 * SLICE_ENTRIES;
 
 /** Options of {@link Sweeper}. */
 export interface SweeperOptions {
@@ -18,10 +23,11 @@ export interface SweeperOptions {
   readonly leaders: ReadonlyMap<number, PartitionLeader>;
 }
 
-/** Frees expired entries and deduplication records that nobody reads. */
+/** Frees expired entries and deduplication records that nobody reads, and what tombstones hide. */
 export class Sweeper {
   readonly #options: SweeperOptions;
   readonly #deleting = new Set<PartitionLeader>();
+  readonly #hidden = new WeakMap<PartitionLeader, Iterator<Write[], undefined>>();
   /** Replaced at each start, so that a partition that cannot commit holds up no other for long. */
   #window = { inFlight: 0 };
   #remaining: number[] = [];
@@ -52,7 +58,9 @@ export class Sweeper {
       const partition = this.#remaining.shift()!;
       const replica = replicas.get(partition)?.replica;
       const leader = leaders.get(partition);
-      if (leader !== undefined) quota -= this.#expire(partition, leader, expiryMs);
+      if (leader !== undefined) {
+        quota -= this.#expire(partition, leader, expiryMs) || this.#deleteHidden(partition, leader);
+      }
       const records = replica?.deduplication.expire(replica.timeMs, SLICE_ENTRIES) ?? 0;
       if (records === SLICE_ENTRIES) this.#remaining.push(partition);
       quota -= records;
@@ -75,16 +83,40 @@ export class Sweeper {
       }
     }
     if (keys.length === 0) return 0;
-    const window = this.#window;
-    window.inFlight += keys.length;
-    this.#deleting.add(leader);
     leader.step({ type: "discard", keys });
+    const hasMore = keys.length === SLICE_ENTRIES || entries.groups.has(TOMBSTONES);
+    return this.#track(partition, leader, keys.length, hasMore);
+  }
+
+  /** Returns its share of the quota. */
+  #deleteHidden(partition: number, leader: PartitionLeader): number {
+    const { replica, replica: { entries } } = leader;
+    if (!entries.groups.has(TOMBSTONES) || this.#deleting.has(leader) || !leader.ready) return 0;
+    let deletions = this.#hidden.get(leader)?.next().value;
+    if (deletions === undefined) {
+      const isDirty = (key: string) => replica.isDirty(key);
+      const batches = hiddenDeletions(entries, isDirty, HIDDEN_SLICE_ENTRIES);
+      this.#hidden.set(leader, batches);
+      deletions = batches.next().value!;
+    }
+    const isRefused = deletions.length > 0 && typeof leader.append(deletions) === "string";
+    if (!isRefused) return this.#track(partition, leader, HIDDEN_SLICE_ENTRIES, true);
+    this.#hidden.delete(leader);
+    return SLICE_ENTRIES;
+  }
+
+  /** Counts deletions as in flight until they are committed. Returns their number. */
+  #track(partition: number, leader: PartitionLeader, count: number, hasMore: boolean): number {
+    const window = this.#window;
+    window.inFlight += count;
+    this.#deleting.add(leader);
     leader.settled().then((isCommitted) => {
-      window.inFlight -= keys.length;
+      window.inFlight -= count;
       this.#deleting.delete(leader);
-      if (isCommitted && keys.length === SLICE_ENTRIES) this.#remaining.push(partition);
+      if (!isCommitted) this.#hidden.delete(leader);
+      else if (hasMore) this.#remaining.push(partition);
       if (this.#cancel === undefined) this.#slice();
     }).catch(this.#options.fail);
-    return keys.length;
+    return count;
   }
 }

@@ -7,6 +7,7 @@ import { bytesFromBase64 } from "../../../../kit/base64.ts";
 import { NO_STATE } from "../../../coordination/core/state.ts";
 import { versionAt, VERSIONS_PER_SECOND } from "../../../coordination/core/versions.ts";
 import { compareMarks } from "../../../store/core/change.ts";
+import { TOMBSTONES } from "../../../store/core/keys.ts";
 import { chunksOf } from "../../../store/core/snapshot.ts";
 import type { Damage } from "../../../store/wal/read_only.ts";
 import type { Service } from "../../service.ts";
@@ -132,6 +133,7 @@ export function backupOf(
 function addMissing({ replica: { entries } }: StoredReplica, older: StoredReplica): void {
   for (const chunk of chunksOf(older.replica, () => 64 * 1024)) {
     for (const [key, text, position, expiresAtMs] of chunk.entries) {
+      if (key.startsWith(TOMBSTONES)) continue; // its position says nothing about the newer tail
       if (entries.peek(key).text === null) entries.apply(key, text, position, expiresAtMs);
     }
   }

@@ -1,5 +1,12 @@
 import type { Engine, Returned } from "../../../coordination/engine.ts";
-import { OBJECT_DATA, type ObjectData, type StoredEntries } from "../engine/data.ts";
+import {
+  type EntriesPage,
+  OBJECT_DATA,
+  type ObjectData,
+  PAGE_KEYS,
+  type StoredEntries,
+} from "../engine/data.ts";
+import type { Loads } from "../../../member/procedures/loads.ts";
 import { bytesOfChange } from "../../../store/core/change.ts";
 
 /** Above the engine's own limit, so only a stalled engine on another thread reaches it. */
@@ -12,6 +19,7 @@ export class OwnedData {
   readonly #partition: number;
   readonly #epoch: number;
   #pendingBytes = 0;
+  #isClosed = false;
 
   constructor(engine: Engine, partition: number, epoch: number) {
     this.#engine = engine;
@@ -28,9 +36,29 @@ export class OwnedData {
     return this.#data.open(this.#partition, this.#epoch).catch(() => false);
   }
 
-  entries(group: string): Returned<StoredEntries | undefined> {
-    const entries = this.#data.entries(this.#partition, this.#epoch, group);
-    return entries instanceof Promise ? entries.catch(() => undefined) : entries;
+  /** The first page of a group. */
+  entries(group: string): Returned<EntriesPage | undefined> {
+    return orUndefined(this.#data.entries(this.#partition, this.#epoch, group));
+  }
+
+  /** Passes on a page and all later ones, within the member's budget for each turn. `false`: the leadership has ended. */
+  async readOn(
+    first: EntriesPage | undefined,
+    loads: Loads,
+    add: (entries: StoredEntries) => void,
+  ): Promise<boolean> {
+    for (let page = first; page !== undefined;) {
+      const { entries, cursor } = page;
+      const slice = function* () {
+        add(entries);
+        yield cursor === undefined ? entries.length : PAGE_KEYS;
+      };
+      await loads.run(slice(), () => !this.#isClosed);
+      if (this.#isClosed) return false;
+      if (cursor === undefined) return true;
+      page = await orUndefined(this.#data.nextPage(this.#partition, this.#epoch, cursor));
+    }
+    return false;
   }
 
   append(
@@ -53,6 +81,11 @@ export class OwnedData {
   }
 
   close(): void {
+    this.#isClosed = true;
     this.#data.close(this.#partition);
   }
+}
+
+function orUndefined<T>(result: Returned<T>): Returned<T | undefined> {
+  return result instanceof Promise ? result.catch(() => undefined) : result;
 }

@@ -18,6 +18,7 @@ import type { PartitionScope } from "./scope.ts";
 import type { OwnerServices } from "./services.ts";
 import type { SocketQuery } from "./socket_query.ts";
 import type { Engine, Returned } from "../../../coordination/engine.ts";
+import type { StoredEntries } from "../engine/data.ts";
 import { OwnedData } from "./owned_data.ts";
 import { startLoad } from "../../../member/procedures/loads.ts";
 import { runStep } from "../../../../kit/faults.ts";
@@ -140,8 +141,11 @@ export class OwnedPartition implements AttachmentHost, PartitionScope {
     this.#isOpeningData = true;
     const data = new OwnedData(this.#options.engine, this.partition, this.token);
     data.open().then(async (isOpen) => {
-      const alarms = isOpen ? await data.entries(ALARMS) : undefined;
-      if (alarms === undefined) return this.drop();
+      const pages: StoredEntries[] = [];
+      const first = isOpen ? await data.entries(ALARMS) : undefined;
+      const isRead = await data.readOn(first, this.#services.loads, (page) => pages.push(page));
+      if (!isRead) return this.drop();
+      const alarms = pages.flat();
       const isWanted = () => this.phase !== "ended";
       const load = async () => {
         await this.#services.loads.run(this.alarms.load(alarms), isWanted);

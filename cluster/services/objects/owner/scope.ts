@@ -8,7 +8,7 @@ import type { EventSink } from "./event.ts";
 import type { Hold } from "./hold.ts";
 import type { OwnerServices } from "./services.ts";
 import type { ObjectId } from "./slot_id.ts";
-import type { StoredEntries } from "../engine/data.ts";
+import type { LoadedStorage } from "./loaded_storage.ts";
 import type { OwnedData } from "./owned_data.ts";
 
 /** An owned partition, as its objects see it. */
@@ -40,7 +40,7 @@ export interface ObjectScope extends ObjectId, EventSink {
   /** The next activation must not start before this is 0, as it would not see these writes. */
   uncommittedWrites: number;
   /** Returns the entries that were loaded for the current activation, once. */
-  takeEntries(): StoredEntries;
+  takeEntries(): LoadedStorage;
   /** Makes all possible progress: ends an activation, starts the next, runs queued events. */
   advance(): void;
 }

@@ -14,7 +14,7 @@ export interface SelfHost
   extends Pick<ActiveObject, "assertActive" | "writeAlarm">, Pick<Self, "signal" | "sockets"> {
   readonly hasStorage: boolean;
   readonly isStarting: boolean;
-  readonly barrier: Pick<WriteBarrier, "write" | "growthBytes" | "alarms">;
+  readonly barrier: Pick<WriteBarrier, "write" | "clear" | "growthBytes" | "alarms">;
 }
 
 /** The argument of `make`. Its parts are created lazily, as most objects use few of them. */

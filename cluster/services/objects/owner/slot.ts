@@ -1,6 +1,5 @@
 import type { LogFields } from "../../../../kit/logger.ts";
 import type { Failure } from "../failures.ts";
-import { storageGroupOf } from "../stored_format.ts";
 import {
   DRAIN_TIMEOUT_MS,
   MAX_HELD_REQUESTS,
@@ -18,7 +17,7 @@ import type { AlarmTarget } from "./alarms.ts";
 import type { PartitionScope } from "./scope.ts";
 import type { OwnerServices } from "./services.ts";
 import type { Sleeper } from "./wakeups.ts";
-import type { StoredEntries } from "../engine/data.ts";
+import { type LoadedStorage, loadStorage } from "./loaded_storage.ts";
 import type { OwnedData } from "./owned_data.ts";
 import { assert } from "../../../../kit/pure/assert.ts";
 
@@ -52,7 +51,7 @@ export class Slot implements ActivationSlot, AlarmTarget, Sleeper, SocketSlot {
   #isPaused = false;
   #awaitsTurn = false;
   /** The storage of the next or current activation, until that reads it. */
-  #entries: StoredEntries | "loading" | undefined;
+  #entries: LoadedStorage | "loading" | undefined;
 
   constructor(
     services: OwnerServices,
@@ -136,7 +135,7 @@ export class Slot implements ActivationSlot, AlarmTarget, Sleeper, SocketSlot {
     return this.activation?.hasUnflushedAlarm(name) === true;
   }
 
-  takeEntries(): StoredEntries {
+  takeEntries(): LoadedStorage {
     const entries = this.#entries;
     this.#entries = undefined;
     assert(typeof entries === "object", "an activation starts with its entries");
@@ -176,6 +175,7 @@ export class Slot implements ActivationSlot, AlarmTarget, Sleeper, SocketSlot {
       return void ticking.add(this);
     }
     ticking.delete(this);
+    if (this.#entries === "loading") return; // a caller that retries need not start the load again
     if (!this.activation && !this.#held && !this.sockets?.size && this.uncommittedWrites === 0) {
       this.partition.removeSlot(this);
     }
@@ -256,8 +256,8 @@ export class Slot implements ActivationSlot, AlarmTarget, Sleeper, SocketSlot {
   /** Returns whether the entries are loaded. They cannot change while there is no activation. */
   #load(data: OwnedData): boolean {
     if (this.#entries !== undefined) return this.#entries !== "loading";
-    const entries = data.entries(storageGroupOf(this.kind, this.key));
-    const keep = (loaded: StoredEntries | undefined): boolean => {
+    const entries = loadStorage(data, this, this.services.loads);
+    const keep = (loaded: LoadedStorage | undefined): boolean => {
       if ((this.#entries = loaded) === undefined) this.partition.drop();
       return loaded !== undefined;
     };
@@ -281,8 +281,8 @@ export class Slot implements ActivationSlot, AlarmTarget, Sleeper, SocketSlot {
     }
     if (pool === undefined || partition.phase === "starting") return;
     if (pool.kind.storage && partition.data === undefined) return partition.openData();
-    if (pool.kind.storage && !this.#load(partition.data!)) return;
     if (!this.#takeTurn()) return;
+    if (pool.kind.storage && !this.#load(partition.data!)) return;
     if (!this.#pools.makeRoom(this.services.clock.now())) {
       return this.refuse("overloaded", ({ event }) => event.isRequest);
     }

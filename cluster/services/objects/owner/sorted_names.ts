@@ -39,8 +39,11 @@ export class SortedNames {
   }
 
   /** Returns the selected names. It costs one binary search, and one step for each name. */
-  range({ prefix = "", start = "", end, reverse, limit = Infinity }: EntriesOptions): string[] {
-    const isBeforeStart: IsBefore = (name) => name < start || name < prefix;
+  range(
+    { prefix = "", start = "", startAfter, end, reverse, limit = Infinity }: EntriesOptions,
+  ): string[] {
+    const isBeforeStart: IsBefore = (name) =>
+      name < start || name < prefix || (startAfter !== undefined && name <= startAfter);
     const isBeforeEnd: IsBefore = (name) =>
       (end === undefined || name < end) && (name < prefix || name.startsWith(prefix));
     const names: string[] = [];

@@ -3,12 +3,15 @@ import { misuse } from "../../../../kit/pure/options.ts";
 import { patternWarningOf, shown } from "../../../../kit/pure/words.ts";
 import { utf8Length } from "../../../../kit/pure/utf8_length.ts";
 import { ClusterError } from "../../../coordination/errors.ts";
+import { hasFeature } from "../../../coordination/core/features.ts";
+import { APPEND_MARK } from "../../../store/core/keys.ts";
 import { decodeValue } from "../../../store/values.ts";
 import { labelOf } from "../failures.ts";
-import { storageGroupOf } from "../stored_format.ts";
+import { appendRecordOf, storageGroupOf } from "../stored_format.ts";
 import { MIB } from "../limits.ts";
 import type { EntriesOptions, ObjectStorage } from "../types.ts";
 import { assertFits, assertName, encodeSized, sizeOf } from "../values.ts";
+import { AppendedNames, numberOf } from "./appended_names.ts";
 import type { ActiveObject } from "./event.ts";
 import type { ObjectScope } from "./scope.ts";
 import type { OwnerServices } from "./services.ts";
@@ -18,14 +21,15 @@ import type { OwnedData } from "./owned_data.ts";
 
 const MAX_VALUE_BYTES = MIB;
 const MAX_OBJECT_BYTES = 16 * MIB;
+/** A `clear` of more entries writes a tombstone, since their deletions would block all replicas. */
+const MAX_CLEARED_ENTRIES = 4_096;
 /** The keys of all entries that one change can delete. */
 const MAX_CLEARED_BYTES = 128 * MIB;
 const ENTRY_OVERHEAD_BYTES = 100;
-const APPENDED = /^#\d{15}$/;
 
 /** What storage needs of its activation. */
 export interface StorageHost extends Pick<ActiveObject, "assertActive"> {
-  readonly barrier: Pick<WriteBarrier, "write" | "growthBytes">;
+  readonly barrier: Pick<WriteBarrier, "write" | "clear" | "growthBytes">;
 }
 
 /** The data of one activation: the stored entries, overlaid with its own writes. */
@@ -35,11 +39,11 @@ export class ActivationStorage implements ObjectStorage {
   readonly #object: ObjectScope;
   readonly #data: OwnedData;
   readonly #group: string;
-  readonly #encoded = new Map<string, string>();
-  /** The first call of `entries` builds it, and writes then keep it current. */
+  readonly #encoded: Map<string, string>;
+  readonly #appended: AppendedNames;
+  /** The load or the first call of `entries` builds it, and writes then keep it current. */
   #sorted: SortedNames | undefined;
-  #bytes = 0;
-  #lastAppended = 0;
+  #bytes: number;
 
   constructor(slot: ObjectScope, activation: StorageHost, data: OwnedData) {
     const { kind, key, services } = slot;
@@ -48,9 +52,11 @@ export class ActivationStorage implements ObjectStorage {
     this.#activation = activation;
     this.#data = data;
     this.#group = storageGroupOf(kind, key);
-    for (const [name, text] of slot.takeEntries()) {
-      this.#put(name, text, name.length + sizeOf(text));
-    }
+    const { encoded, sorted, bytes, appends, marks } = slot.takeEntries();
+    this.#encoded = encoded;
+    this.#sorted = sorted;
+    this.#bytes = bytes;
+    this.#appended = new AppendedNames(appends, marks);
   }
 
   get size(): number {
@@ -64,7 +70,9 @@ export class ActivationStorage implements ObjectStorage {
     return text === undefined ? undefined : decodeValue(text) as V;
   }
 
-  entries<V>(options?: string | EntriesOptions): IterableIterator<[name: string, value: V]> {
+  entries<V>(
+    options?: string | EntriesOptions,
+  ): IterableIterator<[string, V]> & IteratorObject<[string, V]> {
     this.#activation.assertActive("read");
     const range = rangeOf(options);
     const warning = patternWarningOf(range.prefix, "an object's storage");
@@ -84,7 +92,8 @@ export class ActivationStorage implements ObjectStorage {
     const addedBytes = name.length + bytes - this.#bytesOf(name);
     assertFits(action, this.#object, "all its data", this.#bytes + addedBytes, MAX_OBJECT_BYTES);
     const { barrier } = this.#activation;
-    const growthBytes = addedBytes + (this.#encoded.has(name) ? 0 : this.#overheadBytes);
+    const isNew = !this.#encoded.has(name);
+    const growthBytes = addedBytes + (isNew ? this.#overheadBytes : 0);
     // A turn may use the room that it has freed, or a compaction would delete and then fail to store.
     if (addedBytes > 0 && barrier.growthBytes + growthBytes > 0 && this.#data.isFull) {
       this.#services.counts.failedWrites++;
@@ -92,14 +101,19 @@ export class ActivationStorage implements ObjectStorage {
         `Cannot ${action} as a member with a replica of it is full: delete data, or add members`;
       throw new ClusterError("full", message);
     }
-    this.#put(name, text, addedBytes);
+    this.#encoded.set(name, text);
+    this.#bytes += addedBytes;
     barrier.write(this.#group + name, text, growthBytes);
+    if (!isNew) return;
+    this.#sorted?.add(name);
+    const number = numberOf(name);
+    if (number === undefined) return;
+    this.#appended.added(number);
+    this.#writeMarks();
   }
 
   append(value: unknown): void {
-    const name = `#${String(this.#lastAppended + 1).padStart(15, "0")}`;
-    if (APPENDED.test(name)) return this.set(name, value);
-    throw new RangeError(`Cannot append a value as no name follows #${this.#lastAppended}`);
+    this.set(this.#appended.next, value);
   }
 
   delete(name: string): void {
@@ -109,10 +123,27 @@ export class ActivationStorage implements ObjectStorage {
     this.#sorted?.delete(name);
     this.#bytes -= bytes;
     this.#activation.barrier.write(this.#group + name, null, -bytes - this.#overheadBytes);
+    if (numberOf(name) === undefined) return;
+    this.#appended.deleted();
+    this.#writeMarks();
   }
 
   clear(): void {
     this.#activation.assertActive("delete values");
+    const { state } = this.#services.readers;
+    if (this.#encoded.size <= MAX_CLEARED_ENTRIES || !hasFeature(state, "tombstones")) {
+      return this.#deleteEach();
+    }
+    const freedBytes = this.#bytes + this.#encoded.size * this.#overheadBytes;
+    this.#activation.barrier.clear(this.#group, -freedBytes);
+    this.#encoded.clear();
+    this.#sorted = undefined;
+    this.#bytes = 0;
+    this.#appended.cleared();
+    this.#writeMarks();
+  }
+
+  #deleteEach(): void {
     let bytes = this.#encoded.size * utf8Length(this.#group);
     for (const name of this.#encoded.keys()) bytes += utf8Length(name) + 8;
     if (bytes > MAX_CLEARED_BYTES) {
@@ -137,11 +168,15 @@ export class ActivationStorage implements ObjectStorage {
     return text === undefined ? 0 : name.length + sizeOf(text);
   }
 
-  #put(name: string, text: string, addedBytes: number): void {
-    if (this.#sorted !== undefined && !this.#encoded.has(name)) this.#sorted.add(name);
-    this.#encoded.set(name, text);
-    this.#bytes += addedBytes;
-    if (APPENDED.test(name)) this.#lastAppended = Math.max(this.#lastAppended, +name.slice(1));
+  /** A mark is no larger than the entry whose deletion causes it, so a full member accepts the change. */
+  #writeMarks(): void {
+    if (!hasFeature(this.#services.readers.state, "appendMarks")) return;
+    const { record, highWaterMark } = this.#appended.takeWrites(this.#encoded);
+    const { barrier } = this.#activation;
+    if (record !== undefined) {
+      barrier.write(appendRecordOf(this.#group), record?.toString() ?? null);
+    }
+    if (highWaterMark !== undefined) barrier.write(APPEND_MARK, String(highWaterMark));
   }
 }
 
@@ -149,13 +184,13 @@ export class ActivationStorage implements ObjectStorage {
 function rangeOf(options: string | EntriesOptions = ""): EntriesOptions {
   if (typeof options !== "object" || options === null) return { prefix: String(options) };
   const action = "read entries";
-  assertOptions(action, options, ["prefix", "start", "end", "reverse", "limit"]);
-  const { prefix, start, end, reverse = false, limit = Infinity } = options;
-  for (const [name, value] of Object.entries({ prefix, start, end })) {
+  assertOptions(action, options, ["prefix", "start", "startAfter", "end", "reverse", "limit"]);
+  const { prefix, start, startAfter, end, reverse = false, limit = Infinity } = options;
+  for (const [name, value] of Object.entries({ prefix, start, startAfter, end })) {
     if (value === undefined || typeof value === "string") continue;
     throw new TypeError(misuse(action, `'${name}' must be a string`, shown(value)));
   }
   assertBoolean(action, "reverse", reverse);
   if (limit !== Infinity) assertRange(action, "limit", limit, { type: "integer", min: 0 });
-  return { prefix, start, end, reverse, limit };
+  return { prefix, start, startAfter, end, reverse, limit };
 }

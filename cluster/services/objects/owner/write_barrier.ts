@@ -5,6 +5,7 @@
  * @module
  */
 import { maxWaitMs } from "../limits.ts";
+import { tombstoneOf } from "../../../store/core/tombstones.ts";
 import { alarmKey } from "./alarms.ts";
 import type { Output } from "./event.ts";
 import type { ObjectScope, PartitionScope } from "./scope.ts";
@@ -77,6 +78,13 @@ export class WriteBarrier {
     }
     this.#open.sets.set(key, text);
     this.#open.growthBytes += growthBytes;
+  }
+
+  /** Deletes a whole group. A tombstone does not hide the writes of its own change, so those so far are dropped. */
+  clear(group: string, growthBytes: number): void {
+    const sets = this.#open?.sets;
+    for (const key of sets?.keys() ?? []) if (key.startsWith(group)) sets!.delete(key);
+    this.write(...tombstoneOf(group), growthBytes);
   }
 
   alarm(name: string, dueMs: number | undefined): void {

@@ -4,6 +4,7 @@ import { describe, it } from "node:test";
 import { ClusterError } from "../../../mod.ts";
 import { clusterOf, MIB, range, usageOf } from "../../../store/_harness.ts";
 import { objects, type Self } from "../mod.ts";
+import { LoadedStorage } from "../owner/loaded_storage.ts";
 import { ActivationStorage } from "../owner/storage.ts";
 
 const log = (self: Self) => ({
@@ -64,14 +65,27 @@ describe("objects and the memory budget", () => {
 
   it("an object whose keys take more than 24 MiB can be cleared", async () => {
     const one = (await logsOf("a")).logs.get(ESCAPED_KEY);
-    for (const _ of range(2)) await one.fill(2_100, 0);
+    for (const _ of range(2)) await one.fill(2_045, 0);
     await one.compact();
     assertEquals(await one.values(), ["all"]);
   });
 
-  it("a clear that no change can carry names the remedy, and deletes nothing", () => {
-    const takeEntries = () => range(22_000).map((i) => [`${i}`, "0"]);
-    const slot = { kind: "log", key: ESCAPED_KEY, takeEntries };
+  it("a full member compacts a large object, and soon has its memory back", async () => {
+    const { world, logs, shareOf } = await logsOf("a", MIB);
+    const one = logs.get("one");
+    await one.fill(5_000, 50);
+    await assertRejects(() => one.fill(1, 1), ClusterError, "is full");
+    await one.compact();
+    assertEquals(await one.values(), ["all"]);
+    await world.advance(2_000);
+    assert(shareOf() < 0.05, `${shareOf()}`);
+  });
+
+  it("below protocol 9, a clear that no change can carry names the remedy, and deletes nothing", () => {
+    const entries = range(22_000).map((i) => [`${i}`, "0"]);
+    const takeEntries = () => new LoadedStorage({ marks: {} }).add(entries);
+    const services = { readers: { state: { level: 8 } } };
+    const slot = { kind: "log", key: ESCAPED_KEY, takeEntries, services };
     const storage = new ActivationStorage(slot, { assertActive() {} });
     assertThrows(() => storage.clear(), ClusterError, "delete some, await, and repeat");
     assertEquals(storage.size, 22_000);

@@ -58,7 +58,7 @@ describe("objects: storage", () => {
     assertEquals(await env.k.values({ limit: 0 }), []);
     await Promise.all([env.k.clear(), env.k.append(1)]);
     assertEquals(await env.k.values({}), [1]);
-    for (const options of [{ startAfter: "a" }, { start: 1 }, { end: null }, { reverse: 1 }]) {
+    for (const options of [{ after: "a" }, { start: 1 }, { end: null }, { reverse: 1 }]) {
       await assertRejects(() => env.k.values(options), TypeError, `'${Object.keys(options)}'`);
     }
     for (const limit of [-1, 0.5, "1"]) {
