@@ -6,6 +6,7 @@ import { VirtualTime } from "../../../coordination/memory/virtual_time.ts";
 import { AlarmQueues } from "../owner/alarm_queue.ts";
 import { Alarms } from "../owner/alarms.ts";
 import type { ObjectEvent } from "../owner/event.ts";
+import { OwnedData } from "../owner/owned_data.ts";
 import { range, TestCluster } from "./_harness.ts";
 
 async function clocks() {
@@ -63,16 +64,24 @@ describe("objects: alarms", () => {
     }
     const { set } = Alarms.prototype;
     let [count, most] = [0, 0];
-    Alarms.prototype.set = function (...args) {
+    const spend = (entries) => {
       if (count === 0) env.third.runtime.defer(() => count = 0);
-      most = Math.max(most, ++count);
+      most = Math.max(most, count += entries);
+    };
+    Alarms.prototype.set = function (...args) {
+      spend(1);
       set.apply(this, args);
+    };
+    const { readOn } = OwnedData.prototype;
+    OwnedData.prototype.readOn = function (first, loads, add) {
+      return readOn.call(this, first, loads, (page) => (spend(page.length), add(page)));
     };
     try {
       await env.move(env.third);
       await env.advance(1_000);
     } finally {
       Alarms.prototype.set = set;
+      OwnedData.prototype.readOn = readOn;
     }
     assertEquals(most, 4_096);
     await env.advance(40_000);

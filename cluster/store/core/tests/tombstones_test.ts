@@ -14,10 +14,11 @@ function visibleIn(entries) {
   const visible = new Map();
   for (const group of GROUPS) {
     const pages = pagesOfGroup(entries, group, 2);
-    for (let page; !page?.done;) {
-      page = pages.next();
+    for (;;) {
+      const page = pages.next();
       assert(page.value.length <= 2);
       for (const [name, text] of page.value) visible.set(group + name, text);
+      if (page.done) break;
     }
   }
   return visible;
