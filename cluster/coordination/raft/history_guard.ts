@@ -5,8 +5,8 @@
  * @module
  */
 import { type Fork, judgeFork } from "../core/bootstrap/forks.ts";
-import type { Hello } from "../core/bootstrap/hello.ts";
-import { memberId } from "../core/state.ts";
+import type { ClusterSummary, Hello } from "../core/bootstrap/hello.ts";
+import { type MemberId, memberId } from "../core/state.ts";
 import type { Timing } from "../core/timing.ts";
 import type { StrategyOptions } from "../strategy.ts";
 import type { RaftGroup } from "./group.ts";
@@ -24,7 +24,7 @@ export interface HistoryGuardOptions extends Pick<StrategyOptions, "clock" | "lo
 
 const RUNBOOK = 'see "A damaged directory" in the runbook';
 
-/** A group that was closed because larger ones contradict it. */
+/** A group that was closed because others contradict it that can elect a leader. */
 interface Suspension {
   readonly group: RaftGroup;
   /** The incarnation of each peer whose history wins, by name. It is never empty. */
@@ -37,6 +37,8 @@ export class HistoryGuard {
   #suspended: Suspension | undefined;
   /** When a hello first found each group halted. */
   readonly #contradictedMs = new WeakMap<RaftGroup, number>();
+  /** For each group, when each voter of a history that wins has last sent a hello. */
+  readonly #winners = new WeakMap<RaftGroup, ReadonlyMap<MemberId, number>>();
 
   constructor(options: HistoryGuardOptions) {
     this.#options = options;
@@ -83,7 +85,11 @@ export class HistoryGuard {
       if (fork?.wins) this.#stopWaitingFor(name);
     } else if (other.hasLeader && (fork !== undefined || group.isContradicted) && !isUndecided) {
       transition(() => this.#giveIn(group, fork));
-    } else if (fork?.hasForgotten && own!.voters.length < other.voters.length) {
+    } else if (
+      fork?.hasForgotten &&
+      (own!.voters.length < other.voters.length ||
+        this.#meetsMajority(group, memberId(name, incarnation), other))
+    ) {
       this.#suspend(group, name, incarnation);
     } else if (this.#hasWaitedInVain(group)) transition(() => identity.reopen(group));
     if (fork === undefined) return undefined;
@@ -91,6 +97,18 @@ export class HistoryGuard {
       `directory, and lacks changes that ${
         fork.hasForgotten ? name : "this member"
       } has: ${RUNBOOK}`;
+  }
+
+  /** Notes a peer whose history wins. @returns Whether a majority of its voters has shown up lately. */
+  #meetsMajority(group: RaftGroup, peer: MemberId, { voters }: ClusterSummary): boolean {
+    const { clock, timing } = this.#options;
+    const known = this.#winners.get(group);
+    const seen = new Map(
+      voters.map(([id]) => [id, id === peer ? clock.now() : known?.get(id) ?? -Infinity]),
+    );
+    this.#winners.set(group, seen);
+    const recent = [...seen.values()].filter((atMs) => clock.now() - atMs < timing.recoveryMs);
+    return recent.length > voters.length / 2;
   }
 
   /** The leader that contradicted this member may be gone, and the others need its vote. */

@@ -102,4 +102,11 @@ describe("a member that has continued from an older copy", () => {
   it("keeps serving beside one member of a group that is no larger", () => {
     assertEquals(guarding(older("bde"), false).see(INTACT), []);
   });
+
+  it("suspends itself for a majority of such a group, unless one of them has fallen silent", () => {
+    const { see, clock } = guarding(older("bde"), false);
+    assertEquals([see(INTACT), see(INTACT), see(INTACT, "f")], [[], [], []]);
+    clock.nowMs = 4_000;
+    assertEquals([see(INTACT, "c"), see(INTACT)], [[], ["suspends"]]);
+  });
 });
