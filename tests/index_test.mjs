@@ -236,6 +236,7 @@ import "../cluster/store/prefixes_test.ts";
 import "../cluster/store/server/comparisons_test.ts";
 import "../cluster/store/server/drain_test.ts";
 import "../cluster/store/server/follower_test.ts";
+import "../cluster/store/server/inherited_epochs_test.ts";
 import "../cluster/store/server/leaving_test.ts";
 import "../cluster/store/server/nearby_join_test.ts";
 import "../cluster/store/server/proposals_test.ts";

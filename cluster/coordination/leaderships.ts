@@ -188,6 +188,12 @@ export class Leaderships {
     this.#end(partition, leadership);
   }
 
+  /** Releases a leadership, so that the partition gets a new epoch. */
+  resign(partition: number): void {
+    const leadership = this.#led.get(partition);
+    if (leadership !== undefined) this.#giveUp(partition, leadership.epoch);
+  }
+
   /** Lets nothing delay the handoff of a partition that this member cannot serve. */
   markUrgent(partition: number): void {
     const leadership = this.#led.get(partition);

@@ -73,6 +73,7 @@ export interface MemberContext extends Environment, Faults {
     | "countOf"
     | "add"
     | "abandon"
+    | "resign"
     | "markUrgent"
     | "prepareHandoff"
     | "cancelHandoff"

@@ -6,7 +6,8 @@ import type { Replicas } from "./replicas.ts";
 
 /**
  * Raises the cluster's version above the epochs that this member's replicas saw in an earlier
- * generation. Such a replica could otherwise neither lead nor follow.
+ * generation, and ends a leadership that an epoch of another history has fenced. Such a replica could
+ * otherwise neither lead nor follow.
  */
 export class InheritedEpochs {
   readonly #context: MemberContext;
@@ -27,6 +28,19 @@ export class InheritedEpochs {
 
   /** Applies a state, after the replicas that it does not need have been dropped. */
   update(state: State): void {
+    this.#advance(state);
+    this.#resignFenced(state);
+  }
+
+  /** The state would name the leader of any later epoch that it has issued itself. */
+  #resignFenced({ partitions, version }: State): void {
+    for (const [partition, { replica: { epoch } }] of this.#replicas.all) {
+      const leaderEpoch = partitions[partition]?.leader?.epoch ?? Infinity;
+      if (leaderEpoch < epoch && epoch <= version) this.#context.leaderships.resign(partition);
+    }
+  }
+
+  #advance(state: State): void {
     const membership = `${state.cluster} ${this.#context.local.member}`;
     if (membership === this.#membership || !hasFeature(state, "versionSkips")) return;
     this.#membership = membership;
