@@ -3,7 +3,9 @@
  *
  * @module
  */
+import { nameOf } from "../../../cluster/coordination/core/state.ts";
 import type { SimDisk } from "../../disk/disk.ts";
+import { type Process, summaryOf } from "../process.ts";
 import type { Slot } from "../world.ts";
 import { sometimesDisturbed } from "./disturbances.ts";
 import { pick } from "./harms.ts";
@@ -11,14 +13,20 @@ import type { Site } from "./site.ts";
 import { boot, restartAgain, restartSome, shuffled, stopAll, STOPS } from "./steps.ts";
 import { storedValues } from "./stored_values.ts";
 
-/** Ends a run whose members form no single cluster again. The manual promises that only for snapshots of the same members. */
-export class NeedsSalvage extends Error {}
+/** Ends a run whose members form no single cluster again. Their snapshots are of other members, or a majority has forgotten its votes. */
+export class NeedsOperator extends Error {}
 
 /** The volume snapshots of the members that ran at one moment. */
 export interface Backup {
   readonly disks: ReadonlyMap<Slot, SimDisk>;
-  /** The incarnations of the members, and their votes. */
+  /** The incarnations of the members. */
   readonly members: string;
+  readonly voters: readonly string[];
+}
+
+/** The Raft voters that a process knows. */
+export function votersOf(process: Process): readonly string[] {
+  return summaryOf(process)?.voters.map(([id]) => id).sort() ?? [];
 }
 
 /** Two or three directories are restored, or one of two, while the other members run or are down. */
@@ -32,25 +40,32 @@ export async function restoreSeveral(site: Site): Promise<void> {
   const stopsAll = world.chance(0.75);
   if (stopsAll) await stopAll(site);
   else await Promise.all(victims.map((slot) => pods.stop(slot, pick(STOPS, world.random))));
+  const hasSameVoters = backups.values().every(({ voters }) => `${voters}` === `${site.voters}`);
+  const intactVoters = site.voters.filter((id) => !victims.some(({ name }) => name === nameOf(id)));
+  const mustRecover = hasSameMembers &&
+    (hasSameVoters || intactVoters.length > site.voters.length / 2);
   for (const [slot, backup] of backups) {
-    world.log(`restores ${slot.name} from the time of ${backup.members}`);
+    world.log(
+      `restores ${slot.name} from the time of ${backup.members}, with the voters ${backup.voters}`,
+    );
     machines.volumeOf(slot).disk = backup.disks.get(slot)!.fork();
   }
   world.report(`restores-${victims.length} of ${world.slots.length} directories`);
   world.restored(older.state.version);
   // Otherwise the restored members may be a majority of their own, beside that of the intact ones.
-  older.mayBeSplit = !(stopsAll && hasSameMembers);
+  older.mayBeSplit = !(stopsAll && hasSameMembers && hasSameVoters);
   clients.restart(await storedValues([...world.dataDisks().values()]));
   await sometimesDisturbed(site, async () => {
     await boot(site, world.chance(0.6) ? victims : []);
     await restartAgain(site);
   });
   await site.settle("from several restored directories").catch((error) => {
-    throw hasSameMembers ? error : new NeedsSalvage();
+    throw mustRecover ? error : new NeedsOperator();
   });
   if (!older.mayBeSplit) return;
   older.mayBeSplit = false;
   older.state = site.checks.all[0]!.state!;
+  site.voters = votersOf(site.checks.all[0]!);
   world.restored(older.state.version);
   clients.restart(undefined);
 }

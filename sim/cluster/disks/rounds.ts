@@ -9,7 +9,7 @@ import {
   switchToPersist,
 } from "./drills.ts";
 import { pick } from "./harms.ts";
-import { NeedsSalvage, restoreSeveral } from "./restores.ts";
+import { NeedsOperator, restoreSeveral } from "./restores.ts";
 import type { Site } from "./site.ts";
 
 const ROUNDS = 2;
@@ -31,7 +31,7 @@ export function rounds(site: Site): Workload {
         for (let round = 0; round < ROUNDS && !site.machines.persists; round++) await play(site);
       } catch (error) {
         if (error instanceof Violation) return error.message;
-        if (error instanceof NeedsSalvage) return await site.auditFiles();
+        if (error instanceof NeedsOperator) return await site.auditFiles();
         throw error;
       }
       return undefined;

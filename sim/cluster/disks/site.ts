@@ -1,4 +1,4 @@
-import { nameOf } from "../../../cluster/coordination/core/state.ts";
+import { nameOf, type State } from "../../../cluster/coordination/core/state.ts";
 import type { SimDisk } from "../../disk/disk.ts";
 import { type Process, REPLICAS, summaryOf } from "../process.ts";
 import { ProgressChecks, Violation } from "../progress_checks.ts";
@@ -9,7 +9,7 @@ import { harm, pick } from "./harms.ts";
 import { Machines } from "./machines.ts";
 import { OlderDirectory } from "./older_directory.ts";
 import { Pods } from "./pods.ts";
-import type { Backup } from "./restores.ts";
+import { type Backup, votersOf } from "./restores.ts";
 import { storedValues } from "./stored_values.ts";
 
 /** A start that fails for damage must name the file. */
@@ -26,6 +26,8 @@ export class Site implements Workload {
   readonly clients: DiskClients;
   readonly checks: ProgressChecks;
   readonly expectedReasons: RegExp = /set aside/;
+  /** The Raft voters at the latest state, which a clean stop may still change. */
+  voters: readonly string[] = [];
   /** Oldest first. */
   readonly backups: Backup[] = [];
   /** The earlier copies of each member's directory that a single harm draws from, oldest first. */
@@ -44,19 +46,18 @@ export class Site implements Workload {
   }
 
   /** Keeps the last copy from the time when the first member was the only voter. */
-  committed(_: unknown, process: Process): void {
+  committed(state: State, process: Process): void {
     this.#first ??= process;
+    if (state.version >= this.older.state.version) this.voters = votersOf(process);
     const copies = this.#copies.get(process.name)!;
     if (process === this.#first && summaryOf(process)?.voters.length === 1 && copies.length <= 1) {
       copies[0] = this.machines.volumeOf(process).copy();
     }
   }
 
-  /** The incarnations of the running members, and their votes. */
+  /** The incarnations of the running members. */
   get members(): string {
-    return this.checks.all.map(({ strategy }) =>
-      `${strategy?.member}${strategy?.hasVote ? "*" : ""}`
-    ).sort().join();
+    return this.checks.all.map(({ strategy }) => strategy?.member).sort().join();
   }
 
   /** Takes a volume snapshot of each running member. */
@@ -64,7 +65,7 @@ export class Site implements Workload {
     const { slots, living } = this.world;
     const running = slots.filter(({ addr }) => living.has(addr));
     const disks = new Map(running.map((slot) => [slot, this.machines.volumeOf(slot).copy()]));
-    this.backups.push({ disks, members: this.members });
+    this.backups.push({ disks, members: this.members, voters: votersOf(this.checks.all[0]!) });
     if (running.length < slots.length) return;
     for (const [{ name }, disk] of disks) this.#copies.get(name)!.push(disk);
   }
@@ -124,7 +125,7 @@ export class Site implements Workload {
   /** Checks that no acknowledged write is destroyed, in a cluster that serves nothing. */
   async auditFiles(): Promise<string | undefined> {
     const { world, clients: { ledger } } = this;
-    world.report("needs-salvage");
+    world.report("needs-operator");
     const due = ledger.due();
     const stored = await storedValues([...world.dataDisks().values()]);
     return ledger.audit(due, new Map(), stored).violation;
