@@ -148,6 +148,7 @@ import "../cluster/services/objects/owner/socket_query_test.ts";
 import "../cluster/services/objects/owner/sorted_names_test.ts";
 import "../cluster/services/objects/tests/alarm_bursts_test.ts";
 import "../cluster/services/objects/tests/appended_names_test.ts";
+import "../cluster/services/objects/tests/bursts_test.ts";
 import "../cluster/services/objects/tests/busy_moves_test.ts";
 import "../cluster/services/objects/tests/context_test.ts";
 import "../cluster/services/objects/tests/errors_test.ts";

@@ -147,6 +147,8 @@ const LEVELS = {
   timelines: 9,
   /** Leaders evaluate the commands of lists and sets. */
   collections: 9,
+  /** Gateways confirm the messages for their sockets, so that an object can pause while much is unsent. */
+  outputReceipts: 9,
   /** Replicas whose disks are full compare their logs without a write, which allows reads. */
   readComparison: 9,
   /** A tombstone clears an object's storage with one write. */

@@ -32,9 +32,9 @@ export const HUNG_ALARM_MS = 600_000;
 /** Interval at which all deadlines are checked, so that no request needs its own timer. */
 export const TICK_MS = 250;
 
-/** Limits a gateway's queue for one partition, and the requests in progress in one object. */
+/** Limits the requests in progress in one object, a caller's window of calls to it, and the other requests in a gateway's queue for one partition. */
 export const MAX_REQUESTS = 1_000;
-/** Limits the requests that a move holds for one object. They do not count toward {@link MAX_REQUESTS}. */
+/** Limits the requests that a move holds for one object, which do not count toward {@link MAX_REQUESTS}, and the calls that wait in one object or queue. */
 export const MAX_HELD_REQUESTS = 10_000;
 /** Limits the requests that all moves of a member hold together. */
 export const MAX_HELD_BYTES: number = 64 * MIB;

@@ -136,7 +136,7 @@ class Remotes implements ProxyHandler<{ readonly key: string }> {
       if (this.#gateway.isClosed) this.#internals.running("call an object"); // names a failure
       if (this.#isRestoring) throw failureOf(labelOf(target), "restoring", false);
       const call = new PendingCall(target, method, args, this.#gateway.readers);
-      this.#gateway.route(target.partition).submit(call);
+      this.#gateway.admission.call(this.#gateway.route(target.partition), call);
       return this.#waiting(call.promise);
     } catch (error) {
       return Promise.reject(error);

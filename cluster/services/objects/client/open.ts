@@ -1,31 +1,43 @@
 import { inSpan, traceContext } from "../../../../kit/tracing.ts";
 import type { ClientSession, ServiceClient } from "../../../member/client_service.ts";
 import { SingleSends } from "../../../member/relay/order.ts";
-import { packAll, unpack } from "../../../member/relay/protocol.ts";
-import { labelOf } from "../failures.ts";
+import { packAll, type Served, unpack } from "../../../member/relay/protocol.ts";
+import { failureOf, labelOf } from "../failures.ts";
+import { MAX_REQUESTS } from "../limits.ts";
 import type { ObjectRequest } from "../protocol.ts";
 import { assertName, callRule } from "../values.ts";
+import { Windows } from "../windows.ts";
 import type { ClientObjects } from "./types.ts";
 
 /** The client's half of objects. */
 export function openObjects(
-  { session, order }: ServiceClient<ObjectRequest>,
+  { session, order, environment: { clock }, timeoutMs }: ServiceClient<ObjectRequest>,
 ): { objects<T>(kind: string): ClientObjects<T> } {
   const calls = new SingleSends(order.id);
-  return { objects: (kind) => clientObjects(session, calls, kind) };
+  const windows = new Windows({ clock, timeoutMs, sizeOf: () => MAX_REQUESTS });
+  return { objects: (kind) => clientObjects(session, calls, windows, kind) };
 }
 
 function clientObjects<T>(
   session: ClientSession<ObjectRequest>,
   calls: SingleSends,
+  windows: Windows,
   kind: string,
 ): ClientObjects<T> {
   assertName("use objects", "kind", kind);
   const call = async (key: string, method: string, values: readonly unknown[]) => {
     const args = packAll(values, callRule({ kind, key }, method, "arguments"));
     const trace = traceContext();
-    const { value } = await calls.run((order) =>
-      session.request({ type: "object", kind, key, method, args, trace, order })
+    const send = () =>
+      calls.run((order) =>
+        session.request({ type: "object", kind, key, method, args, trace, order })
+      );
+    const { value } = await new Promise<Served>((resolve, reject) =>
+      windows.submit(`${kind.length} ${kind}${key}`, {
+        bytes: args.reduce((sum, { length }) => sum + length, 0),
+        start: () => send().then(resolve, reject),
+        refuse: () => reject(failureOf(labelOf({ kind, key }), "overloaded", false)),
+      })
     );
     return unpack(value);
   };

@@ -39,7 +39,7 @@ export async function callForClient(
     : "";
   const call = new RelayedCall(target, method, args.map(decodeOptional), readers, context);
   if (order !== undefined) call.clientOrder = orderText(order);
-  gateway.route(target.partition).submit(call);
+  gateway.admission.call(gateway.route(target.partition), call);
   try {
     return await call.promise as ClientResponse;
   } catch (error) {

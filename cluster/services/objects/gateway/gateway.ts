@@ -4,6 +4,7 @@ import { LogThrottle } from "../../../../kit/logger.ts";
 import { Tally } from "../../../../kit/pure/tally.ts";
 import { GATEWAY_TIMEOUT_MS } from "../limits.ts";
 import type { Link } from "../wire/link.ts";
+import { Admission } from "./admission.ts";
 import { ClosingSockets } from "./closing.ts";
 import { type ConnectionHost, OwnerConnection } from "./owner_connection.ts";
 import type { Target } from "./pending.ts";
@@ -26,6 +27,7 @@ export class Gateway implements ConnectionHost, RouteHost {
   readonly sockets: Map<number, GatewaySocket> = new Map();
   readonly ticking: Set<GatewaySocket> = new Set();
   readonly closing: ClosingSockets;
+  readonly admission: Admission;
   readonly failures: Tally = new Tally();
   /** Whether the member is closing, and only finishes work in progress. */
   isDraining: boolean = false;
@@ -50,6 +52,7 @@ export class Gateway implements ConnectionHost, RouteHost {
     this.#context = context;
     this.clock = context.clock;
     this.closing = new ClosingSockets(context.clock);
+    this.admission = new Admission(context.clock);
     this.#connect = connect;
     this.#tickedMs = context.clock.now();
     this.#processId = Math.floor(context.random() * 2 ** 52);
@@ -63,9 +66,12 @@ export class Gateway implements ConnectionHost, RouteHost {
     return this.#context.pacer;
   }
 
-  /** Requests that wait for an owner. */
+  /** Requests that wait for an owner, or for their turn. */
   get waiting(): number {
-    return this.routes.values().reduce((sum, { waiting }) => sum + waiting.size, 0);
+    return this.routes.values().reduce(
+      (sum, { waiting }) => sum + waiting.size,
+      this.admission.waiting,
+    );
   }
 
   /** Whether the process has just resumed from a pause, so that incoming messages may be stale. */
@@ -185,6 +191,7 @@ export class Gateway implements ConnectionHost, RouteHost {
       if (link.isOver) this.#owners.delete(addr);
     }
     for (const socket of this.ticking) socket.tick(nowMs);
+    this.admission.tick();
   }
 
   /** Closes all sockets, so that their clients reconnect to other members. */
@@ -199,6 +206,7 @@ export class Gateway implements ConnectionHost, RouteHost {
   close(): void {
     this.isClosed = true;
     for (const route of this.routes.values()) route.close();
+    this.admission.close();
     for (const { link } of this.#owners.values()) link.end();
     this.closeSockets();
   }

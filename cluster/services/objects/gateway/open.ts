@@ -8,6 +8,7 @@ import { acceptorOf } from "../../../../transport/websocket/accept.ts";
 import { type Failure, unavailable } from "../failures.ts";
 import type { Message } from "../wire/messages.ts";
 import type { Channel } from "../wire/bodies.ts";
+import type { Admission } from "./admission.ts";
 import type { Gateway } from "./gateway.ts";
 import { PendingRequest, type Target } from "./pending.ts";
 import { GatewaySocket, type SocketRoute } from "./socket.ts";
@@ -16,7 +17,7 @@ import type { SocketListener } from "../../../../transport/websocket/env.ts";
 
 /** Connects a client with an object. @throws {TypeError} When the server cannot upgrade this request. */
 export async function openAt(
-  gateway: Pick<Gateway, "throttleSocket" | "route" | "tolerate">,
+  gateway: Pick<Gateway, "throttleSocket" | "route" | "tolerate" | "admission">,
   target: Target,
   resends: boolean,
   request: Request,
@@ -27,8 +28,8 @@ export async function openAt(
   const retryAfterS = gateway.throttleSocket();
   if (retryAfterS > 0) return unavailable("overloaded", false, retryAfterS);
   const route = gateway.route(target.partition);
-  const pending = new PendingOpen(route, target, resends, request);
-  route.submit(pending);
+  const pending = new PendingOpen(route, target, resends, request, gateway.admission);
+  gateway.admission.open(route, pending, request.signal);
   const socket = await pending.promise;
   if (!(socket instanceof GatewaySocket)) return socket;
   try {
@@ -56,10 +57,18 @@ function guarded(socket: GatewaySocket, tolerate: Faults["tolerate"]): SocketLis
 class PendingOpen extends PendingRequest<GatewaySocket | Response> {
   readonly #route: SocketRoute;
   readonly #head: Pick<Message<"open">, "resends" | "url" | "headers">;
+  readonly #admission: Admission;
   #socket: GatewaySocket | undefined;
 
-  constructor(route: SocketRoute, target: Target, resends: boolean, { url, headers }: Request) {
+  constructor(
+    route: SocketRoute,
+    target: Target,
+    resends: boolean,
+    { url, headers }: Request,
+    admission: Admission,
+  ) {
     super(target);
+    this.#admission = admission;
     this.#route = route;
     this.#head = { resends, url, headers: listOf(headers) };
   }
@@ -76,6 +85,7 @@ class PendingOpen extends PendingRequest<GatewaySocket | Response> {
       return this.#decline(new Response(null, { status: message.status }));
     }
     this.#socket!.admit();
+    this.#admission.accepted(this.#socket!);
     this.resolve(this.#socket!);
   }
 

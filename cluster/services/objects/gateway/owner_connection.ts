@@ -74,6 +74,8 @@ export class OwnerConnection implements Receiver {
       case "deliver":
         for (const id of message.sockets) this.#socket(id)?.deliver(message.data);
         return;
+      case "confirmOutput":
+        return this.link.send({ type: "outputConfirmed" });
       case "ack":
         return this.#socket(message.socket)?.acknowledge(message.sequence);
       case "close":

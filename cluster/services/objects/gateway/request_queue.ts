@@ -1,6 +1,6 @@
 import type { Clock } from "../../../../kit/clock.ts";
-import { MAX_REQUESTS, MIB } from "../limits.ts";
-import type { PendingRequest } from "./pending.ts";
+import { MAX_HELD_BYTES, MAX_HELD_REQUESTS, MAX_REQUESTS, MIB } from "../limits.ts";
+import { PendingCall, type PendingRequest } from "./pending.ts";
 
 const MAX_WAITING_BYTES = 16 * MIB;
 
@@ -10,7 +10,9 @@ export class RequestQueue {
   readonly #requests = new Set<PendingRequest>();
   /** Those that an owner has returned. Its limits apply to them, not those of this queue. */
   readonly #returned = new Set<PendingRequest>();
-  #bytes = 0;
+  /** What is left for new requests. Calls have more, since one object's window must not fill it. */
+  readonly #callRoom = { count: MAX_HELD_REQUESTS, bytes: MAX_HELD_BYTES };
+  readonly #otherRoom = { count: MAX_REQUESTS, bytes: MAX_WAITING_BYTES };
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -27,10 +29,11 @@ export class RequestQueue {
 
   /** Adds a new request. Returns `false` if the queue is full. */
   add(pending: PendingRequest): boolean {
-    const count = this.size - this.backlog;
-    if (count >= MAX_REQUESTS || this.#bytes + pending.bytes > MAX_WAITING_BYTES) return false;
+    const room = this.#roomOf(pending);
+    if (room.count === 0 || pending.bytes > room.bytes) return false;
     this.#insert(pending);
-    this.#bytes += pending.bytes;
+    room.count--;
+    room.bytes -= pending.bytes;
     return true;
   }
 
@@ -42,7 +45,9 @@ export class RequestQueue {
 
   delete(pending: PendingRequest): void {
     if (this.#requests.delete(pending) && !this.#returned.delete(pending)) {
-      this.#bytes -= pending.bytes;
+      const room = this.#roomOf(pending);
+      room.count++;
+      room.bytes += pending.bytes;
     }
   }
 
@@ -51,6 +56,10 @@ export class RequestQueue {
     const taken = [...this.#requests].filter(predicate).sort((a, b) => a.order - b.order);
     for (const pending of taken) this.delete(pending);
     return taken;
+  }
+
+  #roomOf(pending: PendingRequest): { count: number; bytes: number } {
+    return pending instanceof PendingCall ? this.#callRoom : this.#otherRoom;
   }
 
   #insert(pending: PendingRequest): void {

@@ -81,6 +81,11 @@ export class GatewaySocket implements SocketListener {
     this.#registry.sockets.set(id, this);
   }
 
+  /** What the client has yet to read. */
+  get unreadBytes(): number {
+    return this.#client?.bufferedBytes() ?? (this.#isClosed ? 0 : this.#sentBytes);
+  }
+
   /** The object has accepted the socket; the upgrade follows. */
   admit(): void {
     if (this.#isClosed && this.#unacknowledged.size === 0) return;
@@ -92,6 +97,9 @@ export class GatewaySocket implements SocketListener {
     for (const data of this.#beforeUpgrade.splice(0)) client.send(data);
     if (this.#closeStatus !== undefined) return client.close(...this.#closeStatus);
     this.#client = client;
+    // A client that reads none of its history by the check would hold up the sockets behind it.
+    const unreadBytes = client.bufferedBytes();
+    if (unreadBytes > MAX_UNREAD_BYTES) this.#consumedBytes = this.#sentBytes - unreadBytes;
   }
 
   message(data: string | Uint8Array): void {
@@ -112,7 +120,7 @@ export class GatewaySocket implements SocketListener {
   deliver(data: string | Uint8Array): void {
     if (this.#isClosed) return;
     const client = this.#client;
-    const waitingBytes = client?.bufferedBytes() ?? this.#sentBytes;
+    const waitingBytes = this.unreadBytes;
     if (waitingBytes > MAX_BURST_BYTES) return this.close(1013, "reads too slowly");
     if (client && waitingBytes > MAX_UNREAD_BYTES && this.#consumedBytes === undefined) {
       this.#consumedBytes = this.#sentBytes - waitingBytes;

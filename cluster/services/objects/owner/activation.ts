@@ -22,6 +22,8 @@ export type StopReason = Parameters<NonNullable<Handlers["stop"]>>[0];
 export interface ActivationSlot extends ObjectScope, Sleeper {
   readonly sockets: ReadonlySet<OwnedSocket> | undefined;
   startFailed(error: unknown): void;
+  /** Called when an event has ended. */
+  onRoom(): void;
   /** Stops the activation, which is idle. */
   deactivate(): void;
   /** Removes the activation. The next one does not start before `cleanUp` has returned. */
@@ -246,6 +248,7 @@ export class Activation implements ActiveObject, Pooled, SelfHost, Writer {
       this.#pendingEvents!.delete(event);
       notify();
       this.release();
+      this.#slot.onRoom();
     });
   }
 

@@ -28,6 +28,16 @@ export interface EventSink {
   warn(message: string, fields?: LogFields): void;
 }
 
+/** The kinds of events that wait while their object has no room for them. */
+export const LANES = ["socket", "open", "call"] as const;
+export type Lane = typeof LANES[number];
+
+/** An event that waits. */
+export interface QueuedEvent {
+  readonly event: ObjectEvent;
+  readonly sinceMs: number;
+}
+
 /**
  * A call, request, message or alarm. It either runs or is refused. Once it has run, it completes
  * when all earlier writes are committed, or is lost with its activation.
@@ -37,6 +47,10 @@ export interface ObjectEvent extends Chain {
   readonly isRequest: boolean;
   /** Whether a handler waits for it. */
   readonly isNested?: boolean;
+  /** Without one, it never waits for room. */
+  readonly lane?: Lane | undefined;
+  /** Whether it is the end of a socket, which waits only behind the other events of its lane. */
+  readonly isClose?: boolean;
   /** The approximate size of a gateway's request. Other events have none. */
   readonly bytes?: number;
   /** Calls the handler. */

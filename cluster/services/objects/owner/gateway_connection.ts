@@ -1,3 +1,4 @@
+import { hasFeature } from "../../../coordination/core/features.ts";
 import { Bodies } from "../wire/bodies.ts";
 import type { Link, Receiver } from "../wire/link.ts";
 import type { Message } from "../wire/messages.ts";
@@ -6,6 +7,7 @@ import type { OwnedSocket } from "./socket.ts";
 import type { AttachedGateway } from "./attached_gateways.ts";
 import type { OwnedPartition } from "./owned_partition.ts";
 import type { OwnerServices } from "./services.ts";
+import { Receipts } from "./unsent.ts";
 
 /** How long sockets with `resend` are kept for a gateway whose link broke. */
 const RECONNECT_TIMEOUT_MS = 3_000;
@@ -23,6 +25,7 @@ export class GatewayConnection implements AttachedGateway, Receiver, RequestOrig
   readonly services: OwnerServices;
   readonly link: Link;
   readonly bodies: Bodies;
+  readonly receipts: Receipts;
   readonly sockets: Map<number, OwnedSocket> = new Map();
   readonly activeFetches: Map<number, () => void> = new Map();
   hello: Message<"hello"> | undefined;
@@ -34,6 +37,10 @@ export class GatewayConnection implements AttachedGateway, Receiver, RequestOrig
     this.services = owner.services;
     this.link = link;
     this.bodies = new Bodies(link);
+    this.receipts = new Receipts(
+      link,
+      () => hasFeature(owner.services.readers.state, "outputReceipts"),
+    );
     link.receiver = this;
   }
 
@@ -51,6 +58,8 @@ export class GatewayConnection implements AttachedGateway, Receiver, RequestOrig
       case "message":
       case "closed":
         return this.sockets.get(message.socket)?.receive(message);
+      case "outputConfirmed":
+        return this.receipts.confirmed();
       case "abort":
         return this.activeFetches.get(message.id)?.();
       case "hello":
@@ -84,6 +93,7 @@ export class GatewayConnection implements AttachedGateway, Receiver, RequestOrig
     if (socket === undefined) return false;
     socket.gateway.sockets.delete(id);
     socket.gateway = this;
+    socket.lastFrame = 0;
     this.sockets.set(id, socket);
     if (!socket.isOpen) socket.lose();
     return true;
@@ -104,11 +114,13 @@ export class GatewayConnection implements AttachedGateway, Receiver, RequestOrig
     for (const abort of [...this.activeFetches.values()]) abort();
     for (const owned of this.#owner.ownedPartitions.values()) owned.gateways.detach(this);
     for (const socket of [...this.sockets.values()]) if (!socket.resends) socket.lose(1006);
+    this.receipts.close();
   }
 
   /** `isDown`: whether its member has lost its session. */
   tick(nowMs: number, isDown: boolean): void {
     if (!this.link.isOver) {
+      this.receipts.ask();
       this.link.tick(isDown || this.sockets.size + this.activeFetches.size > 0);
       if (isDown && this.link.isStalled) this.link.end();
     } else if (isDown || nowMs - this.#endedMs >= RECONNECT_TIMEOUT_MS) {

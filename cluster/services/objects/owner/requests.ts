@@ -14,7 +14,7 @@ import { callRule, decodeOptional, encodeOptional } from "../values.ts";
 import { type Channel, CREDIT_BYTES } from "../wire/bodies.ts";
 import { encodeError } from "../../../member/relay/errors.ts";
 import type { Message, RequestMessage } from "../wire/messages.ts";
-import { type ActiveObject, isPromise, type ObjectEvent } from "./event.ts";
+import { type ActiveObject, isPromise, type Lane, type ObjectEvent } from "./event.ts";
 import { headResponse, type RelayedResponse, relayedResponse } from "./response.ts";
 import { OwnedSocket, type SocketGateway, type SocketSlot } from "./socket.ts";
 import type { OwnerServices } from "./services.ts";
@@ -22,7 +22,7 @@ import type { OwnerServices } from "./services.ts";
 const HANDLERS = new Set(["fetch", "open", "message", "close", "alarm", "stop"]);
 
 /** The connection on which a request arrived. */
-export interface RequestOrigin extends Channel, Pick<SocketGateway, "sockets"> {
+export interface RequestOrigin extends Channel, Pick<SocketGateway, "sockets" | "receipts"> {
   readonly services: OwnerServices;
   /** For each `fetch` in progress, the function to call when its client disconnects. */
   readonly activeFetches: Map<number, () => void>;
@@ -91,6 +91,9 @@ abstract class RequestEvent<Incoming extends RequestMessage> {
 }
 
 class CallEvent extends RequestEvent<Message<"call">> implements ObjectEvent {
+  /** A handler's call never waits for room, which the chains that wait for it may have taken. */
+  readonly lane: Lane | undefined = this.isNested ? undefined : "call";
+
   run(activation: ActiveObject): unknown {
     const { kind, method, trace } = this.request;
     if (!trace) return this.#run(activation);
@@ -251,7 +254,9 @@ function isRefusal(error: unknown): boolean {
 }
 
 class OpenEvent extends RequestEvent<Message<"open">> implements ObjectEvent {
+  readonly lane: Lane = "open";
   readonly #slotOf: () => SocketSlot;
+  #slot: SocketSlot | undefined;
   #socket: OwnedSocket | undefined;
 
   constructor(gateway: RequestOrigin, request: Message<"open">, slotOf: () => SocketSlot) {
@@ -263,12 +268,15 @@ class OpenEvent extends RequestEvent<Message<"open">> implements ObjectEvent {
     const { handlers } = activation;
     if (!handlers.open && !handlers.message || this.gateway.link.isOver) return;
     const { url, headers } = this.request;
-    this.#socket = new OwnedSocket(this.#slotOf(), this.gateway, { ...this.request, data: "" });
+    const slot = this.#slot = this.#slotOf();
+    slot.lanes.openStarted(this, this.services.clock.now());
+    this.#socket = new OwnedSocket(slot, this.gateway, { ...this.request, data: "" });
     const handle = this.#socket.handleFor(activation);
     return handlers.open?.(handle, new Request(url, { headers: headersOf(headers) }));
   }
 
   returned(): void {
+    this.#slot?.lanes.openEnded(this, this.#socket!.sentBytes);
     this.#socket?.syncData();
   }
 
@@ -287,6 +295,7 @@ class OpenEvent extends RequestEvent<Message<"open">> implements ObjectEvent {
   }
 
   protected override fail(message: Message): void {
+    this.#slot?.lanes.openEnded(this, undefined);
     this.#socket?.detach();
     super.fail(message);
   }

@@ -1,11 +1,11 @@
 import type { Readers } from "../../../store/values.ts";
-import { Buffer } from "node:buffer";
 import { nameOf } from "../../../coordination/core/state.ts";
 import { type Loads, loadsOf } from "../../../member/procedures/loads.ts";
 import { shown } from "../../../../kit/pure/words.ts";
 import type { Clock } from "../../../../kit/clock.ts";
 import { type LogFields, type Logger, LogThrottle } from "../../../../kit/logger.ts";
 import { ALARM_BACKLOG_MS, HUNG_ALARM_MS, SHUTDOWN_RESERVE_MS, TICK_MS } from "../limits.ts";
+import { Copies } from "./copies.ts";
 import type { ObjectId } from "./slot_id.ts";
 import { Wakeups } from "./wakeups.ts";
 import type { Engine } from "../../../coordination/engine.ts";
@@ -48,12 +48,14 @@ export class OwnerServices {
   readonly counts: { moves: number; failedWrites: number } = { moves: 0, failedWrites: 0 };
   /** The memory of the requests that moves hold. */
   heldBytes: number = 0;
+  /** See `Unsent`. */
+  unsentBytes: number = 0;
+  readonly copies: Copies = new Copies();
   /** The number of the latest `WriteBarrier`. */
   lastWriter: number = 0;
   readonly #context: Context;
   readonly #warned = new Set<string>();
   readonly #throttle = new LogThrottle(10_000);
-  #lastCopy: Uint8Array | undefined;
   #tickedMs: number;
 
   constructor(context: Context) {
@@ -120,13 +122,6 @@ export class OwnerServices {
     );
   }
 
-  /** A defensive copy. A broadcast gets the same copy for each socket, so that it is sent once. */
-  copyOf(bytes: Uint8Array): Uint8Array {
-    const last = this.#lastCopy;
-    if (last?.length === bytes.length && Buffer.compare(last, bytes) === 0) return last;
-    return this.#lastCopy = new Uint8Array(bytes);
-  }
-
   /** Logs an object if timers were starved while its code ran. */
   reportIfBlocked({ kind, key }: ObjectId, sinceMs: number): void {
     const nowMs = this.clock.now();
@@ -154,7 +149,7 @@ export class OwnerServices {
 
   tick(nowMs: number): void {
     this.#tickedMs = nowMs;
-    this.#lastCopy = undefined;
+    this.copies.clear();
     for (const item of [...this.ticking]) if (this.ticking.has(item)) item.tick(nowMs);
     this.wakeups.tick(nowMs);
   }

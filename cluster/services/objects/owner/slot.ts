@@ -7,15 +7,17 @@ import {
   maxWaitMs,
   REQUEST_TIMEOUT_MS,
 } from "../limits.ts";
-import type { ObjectEvent } from "./event.ts";
+import type { ObjectEvent, QueuedEvent } from "./event.ts";
 import { Activation, type ActivationSlot } from "./activation.ts";
 import { HeldEvents } from "./held_events.ts";
+import { Lanes, type Load } from "./lanes.ts";
 import type { ObjectId } from "./slot_id.ts";
 import type { OwnedSocket, SocketSlot } from "./socket.ts";
 import type { ActivationPools } from "./activation_pool.ts";
 import type { AlarmTarget } from "./alarms.ts";
 import type { PartitionScope } from "./scope.ts";
 import type { OwnerServices } from "./services.ts";
+import { Unsent } from "./unsent.ts";
 import type { Sleeper } from "./wakeups.ts";
 import { type LoadedStorage, loadStorage } from "./loaded_storage.ts";
 import type { OwnedData } from "./owned_data.ts";
@@ -25,11 +27,6 @@ import { assert } from "../../../../kit/pure/assert.ts";
 const RESTART_DELAY_MS = 1_000;
 /** A slower `make` is abandoned once an event waits, or it would block its key forever. */
 const START_TIMEOUT_MS = 60_000;
-
-interface QueuedEvent {
-  readonly event: ObjectEvent;
-  readonly sinceMs: number;
-}
 
 /** The state of one object that outlives its activations: queued events and sockets. */
 export class Slot implements ActivationSlot, AlarmTarget, Sleeper, SocketSlot {
@@ -42,6 +39,9 @@ export class Slot implements ActivationSlot, AlarmTarget, Sleeper, SocketSlot {
   uncommittedWrites: number = 0;
   readonly #pools: ActivationPools;
   #queue: QueuedEvent[] = [];
+  /** Events wait in them only while there is an activation. Otherwise they are in the queue. */
+  #lanes: Lanes | undefined;
+  #unsent: Unsent | undefined;
   #held: HeldEvents | undefined;
   /** Events that were held raise the limit of requests for a while, since they arrive all at once. */
   #backlog: { readonly count: number; readonly untilMs: number } | undefined;
@@ -50,6 +50,7 @@ export class Slot implements ActivationSlot, AlarmTarget, Sleeper, SocketSlot {
   #stopDeadlineMs: number | undefined;
   #isPaused = false;
   #awaitsTurn = false;
+  #isRoomNoted = false;
   /** The storage of the next or current activation, until that reads it. */
   #entries: LoadedStorage | "loading" | undefined;
 
@@ -71,6 +72,25 @@ export class Slot implements ActivationSlot, AlarmTarget, Sleeper, SocketSlot {
       this.partition.phase === "serving";
   }
 
+  get lanes(): Lanes {
+    return this.#lanes ??= new Lanes();
+  }
+
+  get unsent(): Unsent {
+    return this.#unsent ??= new Unsent(this.services, () => this.onRoom());
+  }
+
+  /** Starts the events that have waited for room. */
+  onRoom(): void {
+    if (!this.#lanes?.size || this.#isRoomNoted) return;
+    this.#isRoomNoted = true;
+    // The caller is in the middle of an output, which must not run handlers.
+    Promise.resolve().then(() => {
+      this.#isRoomNoted = false;
+      this.advance();
+    }).catch(this.services.fail);
+  }
+
   /** @param wasHeld Whether the previous owner has held it. */
   dispatch(event: ObjectEvent, wasHeld = false): void {
     if (!this.partition.checkLease()) return event.refuse("moving");
@@ -80,13 +100,12 @@ export class Slot implements ActivationSlot, AlarmTarget, Sleeper, SocketSlot {
     }
     if (this.#held && event.isNested) this.#enqueueHeld(this.#held.takeChain(event.chainStartMs!));
     if (wasHeld) this.#addBacklog(1);
-    if (event.isRequest && this.#isFull) {
+    if (event.isRequest && this.#isFullFor(event)) {
       event.refuse("overloaded");
       return this.advance();
     }
-    if (this.#acceptsEvents && this.#queue.length === 0 && !this.#isPaused && this.#takeTurn()) {
-      return this.activation!.run(event);
-    }
+    const isNext = this.#acceptsEvents && this.#queue.length === 0 && !this.#isPaused;
+    if (isNext && this.#passes(event) && this.#takeTurn()) return this.activation!.run(event);
     this.#queue.push({ event, sinceMs: this.services.clock.now() });
     this.advance();
   }
@@ -122,9 +141,45 @@ export class Slot implements ActivationSlot, AlarmTarget, Sleeper, SocketSlot {
     return backlog && this.services.clock.now() < backlog.untilMs ? backlog.count : 0;
   }
 
-  get #isFull(): boolean {
-    const excess = this.#queue.length + (this.activation?.pendingEvents ?? 0) - MAX_REQUESTS;
+  /** Each gateway sends a window of calls, which wait here. Handlers' calls have room beside those that run. */
+  #isFullFor({ lane, isNested }: ObjectEvent): boolean {
+    const waiting = this.#queue.length + (lane && this.#lanes ? this.#lanes.sizeOf(lane) : 0);
+    if (lane === "call") return waiting >= MAX_HELD_REQUESTS + this.#backlogCount;
+    const running = lane === "open" ? 0 : this.activation?.pendingEvents ?? 0;
+    const excess = waiting + running - (isNested ? 2 : 1) * MAX_REQUESTS;
     return excess >= 0 && excess >= this.#backlogCount;
+  }
+
+  get #load(): Load {
+    return {
+      pendingEvents: this.activation!.pendingEvents,
+      hasMuchUnsent: this.#unsent?.isHigh === true,
+      nowMs: this.services.clock.now(),
+    };
+  }
+
+  /** Whether an event need not wait in its lane. Most objects never need their lanes. */
+  #passes(event: ObjectEvent): boolean {
+    if (event.lane === undefined) return true;
+    const isIdle = !this.#lanes?.size && !this.#unsent?.isHigh;
+    if (isIdle && event.lane !== "open" && this.activation!.pendingEvents < MAX_REQUESTS) {
+      return true;
+    }
+    return this.lanes.passes(event, this.#load);
+  }
+
+  /** Removes and returns the next event that may start now. */
+  #takeNext(): ObjectEvent | undefined {
+    const queue = this.#queue;
+    let count = 0;
+    while (count < queue.length && !this.#passes(queue[count]!.event)) {
+      this.lanes.add(queue[count++]!);
+    }
+    if (count > 0) queue.splice(0, count);
+    if (queue.length > 0) return this.#takeTurn() ? queue.shift()!.event : undefined;
+    const lanes = this.#lanes, lane = lanes?.size ? lanes.next(this.#load) : undefined;
+    if (lane === undefined || this.partition.hold.holds(lanes!.first(lane))) return undefined;
+    return this.#takeTurn() ? lanes!.shift(lane) : undefined;
   }
 
   retry(event: ObjectEvent): void {
@@ -144,6 +199,7 @@ export class Slot implements ActivationSlot, AlarmTarget, Sleeper, SocketSlot {
 
   vacate(cleanUp: () => void): void {
     this.activation = this.#entries = undefined;
+    if (this.#lanes?.size) this.#queue = [...this.#lanes.take(() => true), ...this.#queue];
     this.#whilePaused(cleanUp);
   }
 
@@ -164,14 +220,13 @@ export class Slot implements ActivationSlot, AlarmTarget, Sleeper, SocketSlot {
       this.activation?.end();
     }
     if (this.activation === undefined && this.#queue.length > 0) this.#start();
-    while (this.#acceptsEvents && this.#queue.length > 0 && this.#takeTurn()) {
-      const { event } = this.#queue.shift()!;
+    for (let event; this.#acceptsEvents && (event = this.#takeNext()) !== undefined;) {
       if (this.partition.checkLease()) this.activation!.run(event);
       else event.refuse("moving");
     }
     this.#isPaused = false;
     const { ticking } = this.services;
-    if (this.#queue.length > 0 || this.#failure || this.#stopDeadlineMs) {
+    if (this.#queue.length > 0 || this.#lanes?.size || this.#failure || this.#stopDeadlineMs) {
       return void ticking.add(this);
     }
     ticking.delete(this);
@@ -198,7 +253,7 @@ export class Slot implements ActivationSlot, AlarmTarget, Sleeper, SocketSlot {
 
   /** Refuses the matching queued events. */
   refuse(reason: Failure | "moving", predicate: (waiting: QueuedEvent) => boolean): void {
-    const refused = this.#queue.filter(predicate);
+    const refused = [...this.#lanes?.take(predicate) ?? [], ...this.#queue.filter(predicate)];
     this.#queue = this.#queue.filter((waiting) => !predicate(waiting));
     for (const { event } of refused) event.refuse(reason);
   }
@@ -213,7 +268,7 @@ export class Slot implements ActivationSlot, AlarmTarget, Sleeper, SocketSlot {
       this.warn("an object is restarted, as its 'make' did not finish within 60 s");
       this.activation.end("notStarted");
     }
-    const reason = this.#awaitsTurn
+    const reason = this.#awaitsTurn || this.#lanes?.size
       ? "overloaded"
       : this.#pools.get(this.kind)
       ? "notStarted"
@@ -254,7 +309,7 @@ export class Slot implements ActivationSlot, AlarmTarget, Sleeper, SocketSlot {
   }
 
   /** Returns whether the entries are loaded. They cannot change while there is no activation. */
-  #load(data: OwnedData): boolean {
+  #loadEntries(data: OwnedData): boolean {
     if (this.#entries !== undefined) return this.#entries !== "loading";
     const entries = loadStorage(data, this, this.services.loads);
     const keep = (loaded: LoadedStorage | undefined): boolean => {
@@ -282,7 +337,7 @@ export class Slot implements ActivationSlot, AlarmTarget, Sleeper, SocketSlot {
     if (pool === undefined || partition.phase === "starting") return;
     if (pool.kind.storage && partition.data === undefined) return partition.openData();
     if (!this.#takeTurn()) return;
-    if (pool.kind.storage && !this.#load(partition.data!)) return;
+    if (pool.kind.storage && !this.#loadEntries(partition.data!)) return;
     if (!this.#pools.makeRoom(this.services.clock.now())) {
       return this.refuse("overloaded", ({ event }) => event.isRequest);
     }

@@ -10,16 +10,23 @@ import { decodeMutable } from "../../../store/values.ts";
 import type { ObjectSocket } from "../types.ts";
 import { assertFits, encodeSized } from "../values.ts";
 import type { Message } from "../wire/messages.ts";
+import type { Addressee, Payload } from "../wire/deliveries.ts";
 import type { Link } from "../wire/link.ts";
 import type { ActiveObject, ObjectEvent } from "./event.ts";
+import type { Lanes } from "./lanes.ts";
 import type { ObjectScope, PartitionScope } from "./scope.ts";
 import type { OwnerServices } from "./services.ts";
+import type { Receipts, Unsent } from "./unsent.ts";
 
 const MAX_DATA_BYTES = 16 * 1024;
+/** What a message for one socket takes beside its data, while it awaits a commit and in a link. */
+const HELD_OVERHEAD_BYTES = 128;
+const LINK_OVERHEAD_BYTES = 8;
 
 /** What a socket needs of the connection to its gateway. */
 export interface SocketGateway {
   readonly link: Pick<Link, "send" | "deliver">;
+  readonly receipts: Receipts;
   readonly sockets: Map<number, OwnedSocket>;
 }
 
@@ -29,12 +36,14 @@ export interface SocketSlot extends ObjectScope {
     | (ActiveObject & { socketHandles: Set<ObjectSocket> | undefined })
     | undefined;
   sockets: Set<OwnedSocket> | undefined;
+  readonly lanes: Lanes;
+  readonly unsent: Unsent;
   /** Queues a lost event for the next activation, ahead of all others. */
   retry(event: ObjectEvent): void;
 }
 
 /** One socket, for as long as this member owns its partition. */
-export class OwnedSocket {
+export class OwnedSocket implements Addressee {
   readonly #slot: SocketSlot;
   readonly #services: OwnerServices;
   readonly #partition: PartitionScope;
@@ -42,6 +51,8 @@ export class OwnedSocket {
   readonly resends: boolean;
   /** Replaced when the gateway reconnects. */
   gateway: SocketGateway;
+  lastFrame: number = 0;
+  sentBytes: number = 0;
   /** Whether the object may send to it. */
   isOpen: boolean = true;
   /** Whether the `close` handler has been called, or must not be. */
@@ -113,10 +124,31 @@ export class OwnedSocket {
   deliver(activation: ActiveObject, data: string | Uint8Array): void {
     assertFits("send a message", this.#slot, "it", data.length, MAX_MESSAGE_BYTES);
     if (!this.isOpen) return;
-    const copy = typeof data === "string" ? data : this.#services.copyOf(data);
-    activation.output((isCommitted) =>
-      isCommitted ? this.gateway.link.deliver(this.id, copy) : this.#missed()
+    const { unsent } = this.#slot;
+    if (unsent.isExcessive) return this.#closeAll();
+    const { copies } = this.#services;
+    const payload = copies.of(data);
+    const heldBytes = HELD_OVERHEAD_BYTES + (copies.wasNew ? data.length : 0);
+    this.sentBytes += data.length;
+    unsent.add(heldBytes);
+    activation.output((isCommitted) => {
+      if (isCommitted) this.#write(payload);
+      else this.#missed();
+      unsent.release(heldBytes);
+    });
+  }
+
+  #write(payload: Payload): void {
+    const { link, receipts } = this.gateway;
+    const dataBytes = link.deliver(this, payload) ? Buffer.byteLength(payload.data) : 0;
+    receipts.add(this.#slot.unsent, LINK_OVERHEAD_BYTES + dataBytes);
+  }
+
+  #closeAll(): void {
+    this.#slot.warn(
+      "an object's sockets are closed with 1013, as it sends faster than their gateways receive: send less at once",
     );
+    for (const socket of this.#slot.sockets!) socket.close(1013, "has too much unsent");
   }
 
   /** Asks the gateway to close the socket, which reports that like any other close. */
@@ -137,9 +169,12 @@ export class OwnedSocket {
       this.gateway.link.send({ type: "ack", socket: this.id, sequence: message.sequence });
       if (message.type === "closed") this.detach();
     };
-    const event = {
+    const event: ObjectEvent = {
       chainStartMs,
       isRequest: false,
+      // The messages of a lost socket are ignored, and no gateway would send its end again.
+      lane: chainStartMs === undefined ? "socket" : undefined,
+      isClose: message.type === "closed",
       run: (activation: ActiveObject) => this.#handle(activation, message),
       // After a crash only a socket that stays open needs its data.
       returned: () => this.resends && this.syncData(),

@@ -4,6 +4,7 @@ import { describe, it } from "node:test";
 import { Machines } from "../../../acceptance/_harness.ts";
 import { pause } from "../../../../kit/scheduling/clock_waits.ts";
 import { chains, MAX_HOP_MS } from "../chain.ts";
+import { PendingCall } from "../gateway/pending.ts";
 import { MAX_HELD_REQUESTS, MIB } from "../limits.ts";
 import { objects } from "../mod.ts";
 import { assertFails, range, TestCluster } from "./_harness.ts";
@@ -120,14 +121,23 @@ describe("the calls of running handlers pass a hold", () => {
 });
 
 describe("the limits of a hold", () => {
+  /** As from many gateways, or one of an earlier release. */
+  function unwindowed(env, method, argument) {
+    const { host: { gateway }, cluster } = env.gateway;
+    const target = { partition: cluster.partition("k"), kind: "thing", key: "k" };
+    const call = new PendingCall(target, method, [argument], gateway.readers);
+    gateway.route(target.partition).submit(call);
+    return call.promise;
+  }
+
   for (const [outcome, slowMs, name] of [["moves", 1_000, "m1"], ["stays", 3_000, "m2"]]) {
     it(`10,000 held calls of an object run in order when it ${outcome}, and more are refused`, async () => {
       const { env, started } = await stocks();
       const calls = [env.k.work(slowMs, -1), env.move(env.third)];
       await env.advance(100);
-      for (const label of range(MAX_HELD_REQUESTS)) calls.push(env.k.note(label));
-      await assertFails(env.k.note(0), "overloaded", "not-done");
-      await Promise.all(calls);
+      for (const label of range(MAX_HELD_REQUESTS)) calls.push(unwindowed(env, "note", label));
+      await assertFails(env.during(unwindowed(env, "note", 0)), "overloaded", "not-done");
+      await env.during(Promise.all(calls));
       assertEquals(started.slice(1).map(({ label }) => label), range(MAX_HELD_REQUESTS));
       assertEquals(started.at(-1).name, name);
       assertEquals(env.owner.host.owner.services.heldBytes, 0);
@@ -144,7 +154,7 @@ describe("the limits of a hold", () => {
     assertEquals(new Set(await env.during(stop())), new Set(["m1"]));
     await env.advance(10_000);
     const usual = range(1_000).map(() => env.k.work(100));
-    await assertFails(env.k.work(0), "overloaded", "not-done");
+    assertEquals((await env.k.fetch(new Request("http://localhost/"))).status, 503);
     await Promise.all(usual);
   });
 

@@ -115,11 +115,11 @@ describe("objects: lifecycle and limits", () => {
     assert(live > 700 && live < 1_000, `${live} are active`);
   });
 
-  it("a hot key refuses its 1,001st call, and its neighbours none", async () => {
+  it("a hot key refuses a 1,001st fetch, and its neighbours nothing", async () => {
     const env = await new TestCluster((_, { sleep }) => ({ run: () => sleep(100) })).start();
     await env.k.run();
     const calls = range(1_000).map(() => env.k.run());
-    await assertFails(env.k.run(), "overloaded", "not-done");
+    assertEquals((await env.k.fetch(new Request("http://localhost/"))).status, 503);
     await Promise.all([...calls, env.gateway.get(env.keysInSamePartition(1)[0]!).run()]);
   });
 

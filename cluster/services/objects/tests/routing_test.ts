@@ -95,13 +95,15 @@ describe("objects: routing", () => {
     assertEquals(env.third.host.owner.pools.get("thing")!.live, 100);
   });
 
-  it("the 1,001st request that waits for a partition is refused at once, and so is the 17th MiB", async () => {
+  it("the 1,001st fetch that waits for a partition is refused at once, and so are the 10,001st call and the 65th MiB", async () => {
     const env = await new TestCluster(() => ({ take(_: string) {} })).start();
     env.world.crash(env.owner.name);
     const { nowMs } = env;
-    const calls = range(999).map(() => env.k.take("x".repeat(16_000)));
-    await assertFails(env.k.take("x".repeat(1 << 20)), "overloaded", "not-done");
-    calls.push(env.k.take(""));
+    const objects = env.keysInSamePartition(11).map((key) => env.gateway.get(key));
+    const calls = range(9_999).map((i) => objects[i % 11].take(i < 4 ? "x".repeat(15 << 20) : ""));
+    await assertFails(env.k.take("x".repeat(4 << 20)), "overloaded", "not-done");
+    calls.push(env.k.take(""), ...range(1_000).map(() => env.k.fetch(request())));
+    await assertFails(env.k.take(""), "overloaded", "not-done");
     const { status, headers } = await env.k.fetch(request());
     assertEquals([status, headers.get("retry-after"), env.nowMs], [503, "1", nowMs]);
     await Promise.all(calls);

@@ -7,6 +7,7 @@ import type { Environment } from "../../../coordination/strategy.ts";
 import { detached } from "../../../../kit/context.ts";
 import { REQUEST_TIMEOUT_MS, TICK_MS } from "../limits.ts";
 import { Decoder, Encoder } from "./codec.ts";
+import { type Addressee, Deliveries, type Payload } from "./deliveries.ts";
 import type { Message } from "./messages.ts";
 import type { Faults } from "../../../../kit/faults.ts";
 
@@ -20,6 +21,7 @@ export interface Receiver {
 /** One end. What is sent in one turn leaves together. */
 export abstract class Link {
   #queue: Message[] = [];
+  readonly #deliveries = new Deliveries();
   /** Set in the turn in which the link is made. */
   receiver!: Receiver;
   isOver: boolean = false;
@@ -27,21 +29,23 @@ export abstract class Link {
   abstract readonly isStalled: boolean;
 
   send(message: Message): void {
-    if (!this.isOver && this.#queue.push(message) === 1) detached(() => this.flushSoon());
+    if (this.isOver) return;
+    this.#deliveries.precede(message);
+    if (this.#queue.push(message) === 1) detached(() => this.flushSoon());
   }
 
-  /** Sends data to a client. The same data for the next client travels with it. */
-  deliver(socket: number, data: string | Uint8Array): void {
-    const last = this.#queue.at(-1);
-    if (last?.type === "deliver" && last.data === data) last.sockets.push(socket);
-    else this.send({ type: "deliver", sockets: [socket], data });
+  /** Sends data to a client. Returns false if it travels with the same data for another. */
+  deliver(socket: Addressee, payload: Payload): boolean {
+    const frame = this.isOver ? undefined : this.#deliveries.add(socket, payload);
+    if (frame !== undefined) this.send(frame);
+    return frame !== undefined;
   }
 
   /** Ends at once. Idempotent. */
   end(cause?: unknown): void {
     if (this.isOver) return;
     this.isOver = true;
-    this.#queue = [];
+    this.take();
     this.release();
     this.receiver.ended(cause);
   }
@@ -52,6 +56,7 @@ export abstract class Link {
   protected take(): readonly Message[] {
     const queue = this.#queue;
     this.#queue = [];
+    this.#deliveries.clear();
     return queue;
   }
 

@@ -92,6 +92,9 @@ export const MESSAGES = {
   close: { socket: "number", code: "number", reason: "text" },
   /** The owner has dropped the socket, and messages may be lost. */
   lose: { socket: "number" },
+  /** From protocol level 9. The gateway responds once it has handled all earlier messages. */
+  confirmOutput: {},
+  outputConfirmed: {},
 } as const satisfies Record<string, Record<string, keyof Fields>>;
 
 type Table = typeof MESSAGES;
