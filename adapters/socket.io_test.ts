@@ -184,6 +184,21 @@ describe("Socket.IO on five member processes", needs("net", "read", "env", "sys"
     assertMatch(failure, /loop.back as it is circular/);
   });
 
+  it("fetches sockets that together exceed the limit of a packet", SLOW, async () => {
+    const more = [await open(1), await open(1), await open(1)];
+    await on(1, (io) => io.sockets.sockets.forEach(({ data }) => data.large = "x".repeat(2 ** 21)));
+    const lengths = await on(
+      0,
+      async (io) =>
+        (await io.timeout(30_000).fetchSockets()).flatMap(({ data }) => data.large?.length ?? []),
+    );
+    assert(lengths.length >= 4 && lengths.every((length) => length === 2 ** 21), String(lengths));
+    await on(1, (io) => io.sockets.sockets.forEach(({ data }) => delete data.large));
+    for (const { id } of more) {
+      await members[1].call("run", `(io) => void io.sockets.sockets.get("${id}").disconnect()`);
+    }
+  });
+
   it("logs a packet that is too large, and still emits it locally", SLOW, async () => {
     for (const member of members) assertEquals(await member.call("errors"), []);
     const events = record(clients.slice(0, 2));

@@ -10,7 +10,7 @@ import { callGuarded } from "../../kit/guard.ts";
 import { timeout } from "../../kit/scheduling/system_timeouts.ts";
 import { type Host, NOT_SENT, type Packet } from "./host.ts";
 import { NamespaceChannels } from "./namespace_channels.ts";
-import { encodablePart } from "./plain.ts";
+import { ACCEPTS_PARTS, partsOf, type SocketList, SocketLists } from "./socket_lists.ts";
 
 /** Acts on this server's sockets only. */
 const LOCAL: Adapter = Adapter.prototype;
@@ -24,7 +24,7 @@ export class ChannelAdapter extends ClusterAdapter {
   readonly #timeoutMs: number;
   readonly #channels: NamespaceChannels;
   /** Takes a server's response, by request id. */
-  readonly #collectors = new Map<string, (response: unknown) => void>();
+  readonly #collectors = new Map<string, (response: ClusterResponse) => void>();
   #requestCount = 0;
 
   constructor(namespace: { readonly name: string }, host: Host, timeoutMs: number) {
@@ -97,16 +97,14 @@ export class ChannelAdapter extends ClusterAdapter {
 
   protected override doPublishResponse(uid: string, response: ClusterResponse): Promise<void> {
     this.#sendOrLog(() => {
-      if (response.type === MessageType.FETCH_SOCKETS_RESPONSE) {
-        const report = (error: unknown): void =>
-          this.#host.report("Socket.IO left a property out of fetchSockets()", error);
-        for (const socket of response.data.sockets as Record<string, unknown>[]) {
-          for (const part of ["data", "handshake"]) {
-            socket[part] = encodablePart(socket[part], `socket.${part}`, report, this.#host.logger);
-          }
-        }
+      if (response.type !== MessageType.FETCH_SOCKETS_RESPONSE) {
+        return this.#channels.send(uid, response);
       }
-      this.#channels.send(uid, response);
+      const report = (error: unknown): void =>
+        this.#host.report("Socket.IO left a property out of fetchSockets()", error);
+      for (const data of partsOf(response.data as SocketList, report, this.#host.logger)) {
+        this.#channels.send(uid, { ...response, data });
+      }
     });
     return Promise.resolve();
   }
@@ -126,7 +124,7 @@ export class ChannelAdapter extends ClusterAdapter {
     data: object,
     timeoutMs: number,
   ): Promise<{ readonly error: unknown; readonly responses: unknown[] }> {
-    const requestId = String(++this.#requestCount);
+    const requestId = `${++this.#requestCount}${ACCEPTS_PARTS}`;
     const responses: unknown[] = [];
     const { promise: ended, resolve: end } = Promise.withResolvers<unknown>();
     let expected: number | undefined;
@@ -136,10 +134,16 @@ export class ChannelAdapter extends ClusterAdapter {
         : `only ${responses.length} responses received out of ${expected}`;
       end(new Error(`timeout reached: ${cause}`));
     });
-    this.#collectors.set(
-      requestId,
-      (response) => responses.push(response) === expected && end(null),
-    );
+    const lists = new SocketLists();
+    this.#collectors.set(requestId, (response) => {
+      if (response.type === MessageType.FETCH_SOCKETS_RESPONSE) {
+        const sockets = lists.add(response.uid, response.data as SocketList);
+        if (sockets !== undefined) responses.push(sockets);
+      } else if (response.type === MessageType.SERVER_SIDE_EMIT_RESPONSE) {
+        responses.push(response.data.packet);
+      }
+      if (responses.length === expected) end(null);
+    });
     this.serverCount().then((count) => {
       expected = count - 1;
       if (expected <= 0 || !this.#collectors.has(requestId)) return end(this.#host.failure ?? null);
@@ -157,10 +161,11 @@ export class ChannelAdapter extends ClusterAdapter {
 
   #receive(message: Packet): void {
     if (message.nsp !== this.nsp.name) return;
-    if (message.type === MessageType.FETCH_SOCKETS_RESPONSE) {
-      this.#collectors.get(message.data.requestId)?.(message.data.sockets);
-    } else if (message.type === MessageType.SERVER_SIDE_EMIT_RESPONSE) {
-      this.#collectors.get(message.data.requestId)?.(message.data.packet);
+    if (
+      message.type === MessageType.FETCH_SOCKETS_RESPONSE ||
+      message.type === MessageType.SERVER_SIDE_EMIT_RESPONSE
+    ) {
+      this.#collectors.get(message.data.requestId)?.(message);
     } else if (message.type === MessageType.BROADCAST && message.data.requestId === undefined) {
       // With `connectionStateRecovery`, the base class would append an offset to the arguments.
       const { packet, opts: { rooms, except, flags } } = message.data;

@@ -1,5 +1,5 @@
 /**
- * Calls the listeners of all channels in the order in which their messages arrived.
+ * Calls the listeners of all channels in each publisher's order, while publishers take turns.
  *
  * @module
  */
@@ -7,6 +7,8 @@ import { detached } from "../../../../kit/context.ts";
 import { Heap, type HeapItem } from "../../../../kit/pure/heap.ts";
 import { microtask } from "../../../../kit/scheduling/microtask.ts";
 import type { Pacer } from "../../../../kit/scheduling/pacer.ts";
+import type { Message } from "../core/message.ts";
+import { Turns } from "../core/turns.ts";
 
 /**
  * A promise shows only after a microtask that it has settled, and each `async` function between the
@@ -19,7 +21,8 @@ const SETTLE_MICROTASKS = 32;
 export interface Recipient extends HeapItem {
   /** Grows with each new subscription, and orders the recipients of one message. */
   readonly id: number;
-  /** The place of its next delivery in the order of arrival. It is constant while it is in line. */
+  /** The round of its next delivery, and its place in the order of arrival. Both are constant in line. */
+  readonly nextRound: number;
   readonly nextSequence: number;
   /** The value of {@link Dispatcher.microtasks} when its listener returned a promise that is still pending. */
   readonly busySince: number | undefined;
@@ -28,7 +31,7 @@ export interface Recipient extends HeapItem {
 }
 
 /**
- * The line of subscriptions that have a backlog, oldest message first. A subscription whose listener
+ * The line of subscriptions that have a backlog, earliest round first. A subscription whose listener
  * waits leaves the line, and joins it again when that promise has settled.
  */
 export class Dispatcher {
@@ -36,8 +39,9 @@ export class Dispatcher {
   microtasks: number = 0;
   readonly #pacer: Pacer;
   readonly #line = new Heap<Recipient>((a, b) =>
-    a.nextSequence === b.nextSequence ? a.id < b.id : a.nextSequence < b.nextSequence
+    (a.nextRound - b.nextRound || a.nextSequence - b.nextSequence || a.id - b.id) < 0
   );
+  readonly #turns = new Turns();
   #isScheduled = false;
 
   constructor(pacer: Pacer) {
@@ -47,6 +51,11 @@ export class Dispatcher {
   /** Whether a message that arrives now overtakes none, and may be delivered at once. */
   get isIdle(): boolean {
     return this.#line.size === 0 && this.#pacer.hasTime;
+  }
+
+  /** Returns the round of a message that has just arrived. */
+  roundOf(message: Message): number {
+    return this.#turns.assign(message);
   }
 
   /** The caller must call {@link run} afterwards. */
@@ -63,12 +72,15 @@ export class Dispatcher {
     while (!this.#isScheduled && this.#line.size > 0) {
       const next = this.#line.first!;
       if (next.busySince !== undefined) this.#awaitOrPass(next, next.busySince);
-      else if (this.#pacer.hasTime) next.deliverNext();
-      else {
+      else if (this.#pacer.hasTime) {
+        this.#turns.reach(next.nextRound);
+        next.deliverNext();
+      } else {
         this.#isScheduled = true;
         this.#pacer.resume(() => detached(this.#resume));
       }
     }
+    if (this.#line.size === 0) this.#turns.reset();
   }
 
   #awaitOrPass(recipient: Recipient, busySince: number): void {

@@ -26,6 +26,7 @@ export class Subscriber implements Recipient {
   /** Whether `subscribe()` has resolved or a message has arrived. Before that nothing can be missed. */
   isActive: boolean = false;
   heapIndex: number = -1;
+  nextRound: number = 0;
   nextSequence: number = 0;
   busySince: number | undefined;
   readonly #callbacks: Callbacks;
@@ -85,6 +86,7 @@ export class Subscriber implements Recipient {
     const { dispatcher } = this.#host;
     dispatcher.delete(this);
     if (!this.#backlog?.size) return;
+    this.nextRound = this.#backlog.nextRound;
     this.nextSequence = this.#backlog.nextSequence;
     dispatcher.add(this);
   }

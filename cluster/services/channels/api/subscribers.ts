@@ -65,7 +65,7 @@ export class Subscribers implements SubscriberHost {
       for (const message of messages) {
         const subscribers = this.#channels.get(message.channel);
         if (subscribers === undefined) continue;
-        const shared = this.backlogs.share(message);
+        const shared = this.backlogs.share(message, this.dispatcher.roundOf(message));
         // A copy, since a listener that subscribes again would get the same message for ever.
         for (const subscriber of [...subscribers]) subscriber.push(shared);
         this.backlogs.trim();

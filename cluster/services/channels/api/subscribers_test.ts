@@ -81,6 +81,51 @@ describe("the listeners of a process", () => {
     }
   });
 
+  it("let publishers take turns, and keep the order of each publisher and each channel", async () => {
+    for (let seed = 1; seed <= 40; seed++) {
+      const next = seeded(seed);
+      const below = (limit) => Math.floor(next() * limit);
+      const { subscribers, clock, turn, drain } = setUp();
+      const heard = [], sent = [];
+      const listener = (value) => (clock.nowMs += 10, void heard.push(sent[value]));
+      for (const name of "wxyz") subscribers.add(name, { listener });
+      const publish = (channel, sender) => {
+        const value = sent.length;
+        sent.push({ channel, publisher: sender.client ?? sender.origin, value });
+        subscribers.deliver([{ channel, text: String(value), ...sender }]);
+        return sent[value];
+      };
+      for (let i = 0; i < 200; i++) publish("w", { origin: 1 });
+      for (let turns = below(20); turns > 0; turns--) await turn();
+      const before = heard.length;
+      const urgent = publish("x", seed % 2 ? { origin: 2 } : { origin: 1, client: "c" });
+      for (let i = 0; i < 100; i++) {
+        publish("wxyz"[below(4)], { origin: below(4), ...(below(3) === 0 && { client: "c" }) });
+        if (below(4) === 0) await turn();
+      }
+      await drain();
+      assert(heard.indexOf(urgent) - before <= 1, `seed ${seed}`);
+      for (const key of ["channel", "publisher"]) {
+        const group = (all) => Object.groupBy(all, (one) => one[key]);
+        assertEquals(group(heard), group(sent), `seed ${seed}`);
+      }
+    }
+  });
+
+  it("give a publisher that starts late one turn in each round, and no more", async () => {
+    const { subscribers, clock, turn, drain } = setUp();
+    const heard = [];
+    const listener = (value) => (clock.nowMs += 30, void heard.push(value));
+    for (const name of "xy") subscribers.add(name, { listener });
+    const burst = (channel, origin) =>
+      subscribers.deliver(Array(10).fill({ channel, text: `"${channel}"`, origin }));
+    burst("x", 1);
+    while (heard.length < 6) await turn();
+    burst("y", 2);
+    await drain();
+    assertEquals(heard.join(""), "xxxxxxyxyxyxyxyyyyyy");
+  });
+
   it("share a slice, and go on in later turns", async () => {
     const { subscribers, clock, drain, send } = setUp();
     const heard = [];

@@ -9,6 +9,8 @@ export type Delivery = Message | null;
 export interface SharedMessage {
   readonly message: Message;
   readonly sequence: number;
+  /** Its turn among the messages that wait for listeners. */
+  readonly round: number;
   references: number;
 }
 
@@ -19,8 +21,8 @@ export class Backlogs {
   readonly open: Set<Backlog> = new Set();
   #sequence = 0;
 
-  share(message: Message): SharedMessage {
-    return { message, sequence: this.#sequence++, references: 0 };
+  share(message: Message, round: number = 0): SharedMessage {
+    return { message, sequence: this.#sequence++, round, references: 0 };
   }
 
   /**
@@ -66,6 +68,10 @@ export class Backlog {
   /** The place of the next delivery in the order of arrival. A gap precedes every message. */
   get nextSequence(): number {
     return this.#queue.at(0)?.sequence ?? -1;
+  }
+
+  get nextRound(): number {
+    return this.#queue.at(0)?.round ?? -1;
   }
 
   push(shared: SharedMessage): void {

@@ -10,6 +10,8 @@ export interface Message {
   sequence?: number;
   /** From protocol level 8, that of the client's request that published it. */
   order?: RequestOrder | undefined;
+  /** The sender of that order, which takes its place once the message has been admitted. */
+  client?: string;
 }
 
 /** How many subscriptions a member has to each of some channels. */

@@ -72,7 +72,8 @@ export class Audience {
     const current: Message[] = [];
     let hasLost = false;
     for (const { order, ...message } of messages) {
-      if (order === undefined || this.#publishers.admit(order)) current.push(message);
+      if (order === undefined) current.push(message);
+      else if (this.#publishers.admit(order)) current.push({ ...message, client: order[0] });
       else hasLost ||= this.countOf(message.channel) > 0;
     }
     if (hasLost) this.reportGap();
