@@ -12,6 +12,7 @@ import { needsPostgres, sharedPool, startPostgres } from "../../coordination/pos
 import { PostgresKeyValue, PostgresStorage } from "../../coordination/postgres/mod.ts";
 import { systemClock } from "../../../kit/clock.ts";
 import { seeded } from "../../../kit/pure/_harness_seeded.ts";
+import { objects } from "../../services/objects/mod.ts";
 import { assertControls, useControls } from "../../services/queues/api/_harness_controls.ts";
 import { Cluster, ClusterError, postgres, raft } from "../../../mod.ts";
 import { Tables } from "../../../sim/cluster/database/tables.ts";
@@ -183,6 +184,25 @@ describe("persistence in a real PostgreSQL", needsPostgres(), () => {
     await useControls(a);
     await a.close();
     await assertControls(await join("b", { partitions: 1 }));
+  });
+
+  it("a large object stays cleared after a stop, and its rows are then deleted", async ({ join, rows }) => {
+    const logOf = (cluster) =>
+      objects(cluster, "log", ({ storage }) => ({
+        fill: (count) => void Array.from({ length: count }, () => storage.append(0)),
+        compact: () => (storage.clear(), storage.append("all")),
+        read: () => storage.entries().toArray(),
+      })).get("k");
+    const a = await join("a", { partitions: 1 });
+    const log = logOf(a);
+    await log.fill(5_000);
+    internalsOf(a, "test").running("test").data.leading(0).settled = () => new Promise(() => {});
+    await log.compact();
+    await a.close();
+    assert(await rows() > 500, "the sweep has not ended");
+    const b = await join("b", { partitions: 1 });
+    assertEquals(await logOf(b).read(), [["#000000000005001", "all"]]);
+    await eventually(async () => assertEquals(await rows(), 2));
   });
 
   it("one copy that stops and starts keeps any key, large values, TTLs and ids", async ({ join, rows, members }) => {
