@@ -17,7 +17,11 @@ describe("an operator", () => {
     const rung = [];
     const declare = (member, kind) =>
       objects(member, kind, ({ storage, alarm }) => ({
-        fill: (atMs) => (storage.set("items", "x".repeat(1_000)), alarm("remind", new Date(atMs))),
+        fill(atMs) {
+          for (const item of ["x".repeat(1_000), "deleted"]) storage.append(item);
+          storage.delete("#000000000000002");
+          alarm("remind", new Date(atMs));
+        },
         size: () => storage.size,
         alarm: () => void rung.push(kind),
       }));
@@ -48,6 +52,9 @@ describe("an operator", () => {
 
     await run(clear("kind", "cart"));
     assertEquals(summary(await inventory()), [["carts", 3, 20, 20]]);
+    const records = [...runtimeOf(members.all[0]).data.replicas.all.values()]
+      .flatMap(({ replica }) => replica.entries.keys()).filter((key) => key.includes('"appended"'));
+    assertEquals(new Set(records.map((key) => key.split('"')[3])), new Set(["carts"]));
     const [again] = members.all.map((member) => declare(member, "cart"));
     await world.advance(60_000);
     assertEquals([rung, await members.finish(again.get("0").size())], [Array(20).fill("carts"), 0]);
