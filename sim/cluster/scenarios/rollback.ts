@@ -13,6 +13,10 @@ export const scenario: Scenario = {
         file: "cluster/store/core/replica.ts",
         search: "if (position > log.commitIndex) return false;",
         replace: "if (position >= 0) return false;",
+      }, {
+        file: "cluster/store/core/replica.ts",
+        search: "if (sharedIndex < this.log.commitIndex) return false;",
+        replace: "",
       }],
     },
     {
