@@ -77,6 +77,10 @@ export interface ClientLink<Request = never> {
   readonly isRetired: boolean;
   /** Whether the member has asked the client to move. */
   readonly isClosing: boolean;
+  /** Whether the client has moved although the member still serves it. */
+  readonly isAbandoned: boolean;
+  /** Resolves at that move, in time for a last request. */
+  readonly abandoned: Promise<void>;
   request(
     request: SafeRequest<Request | ClientRequest>,
     isMovable?: boolean,
@@ -94,6 +98,8 @@ export interface RequestOptions {
   readonly isSentOnce?: boolean;
   /** The address of the member that the request is for. It goes there directly once that is connected. */
   readonly destination?: string | undefined;
+  /** Keeps requests with the same key in order: while one is unfinished, the next takes its stream. */
+  readonly orderKey?: string;
   /** Gets the stream on which the request was executed. */
   readonly served?: (link: ClientLink) => void;
 }

@@ -5,6 +5,7 @@ import { Server } from "socket.io";
 import { createAdapter } from "../../../adapters/socket.io.ts";
 import { backendOf } from "../../coordination/coordination.ts";
 import { channel, queue } from "../../services/messaging.ts";
+import { objects } from "../../services/objects/mod.ts";
 import { assertRefused, clusterOf, MIB, range, usageOf } from "../../store/_harness.ts";
 import { runtimeOf } from "../../store/wal/_harness.ts";
 import { virtualClient } from "../../../sim/cluster/clients/virtual_client.ts";
@@ -18,7 +19,7 @@ async function setUp(names = "abc", options = {}) {
   const cluster = await clusterOf(names, { secret, ...options });
   const { world, members: [a] } = cluster;
   const { view, options: { clusterName } } = runtimeOf(a);
-  const connect = (more, name) =>
+  const connect = (more, name, route) =>
     virtualClient(backendOf(world).simulatedHost(name), {
       cluster: clusterName,
       hash: "xxh64",
@@ -28,7 +29,7 @@ async function setUp(names = "abc", options = {}) {
       secret,
       timeoutMs: 30_000,
       ...more,
-    });
+    }, route);
   return { ...cluster, connect, client: await connect({}, "client") };
 }
 
@@ -160,6 +161,90 @@ describe("clients", () => {
     const endpoints = members.map(({ self }) => self.addr);
     const clients = await Promise.all(range(20).map(() => connect({ endpoints })));
     assertEquals(new Set(clients.map((client) => linkOf(client).addr)), new Set(endpoints));
+  });
+
+  for (const isBalanced of [false, true]) {
+    const how = isBalanced ? "through a load balancer" : "over their endpoints";
+    it(`spread again after a rolling restart, ${how}, and never move back`, async () => {
+      const { world, connect, join, members } = await setUp("abc", { partitions: 3 });
+      const endpoints = members.map(({ self }) => self.addr);
+      let dials = 0;
+      // A simulated member restarts at a new address, so each endpoint acts as its host name.
+      const route = (addr) => {
+        dials++;
+        return members[isBalanced ? dials * 7 % 11 % 3 : endpoints.indexOf(addr)].self.addr;
+      };
+      const options = { endpoints: isBalanced ? ["balancer:7946"] : endpoints, discover: false };
+      const clients = [];
+      for (const _ of range(24)) clients.push(await connect(options, undefined, route));
+      const placeOf = (client) => linkOf(client)?.roster.self;
+      const atFirst = clients.map(placeOf);
+      assertEquals(new Set(atFirst).size, 3);
+      for (const [i, name] of [..."abc"].entries()) {
+        await members[i].close();
+        members[i] = await join(name);
+        await Promise.all([...clients.map((one) => one.store("s").get("k")), world.advance(500)]);
+      }
+      const visits = clients.map((client) => [placeOf(client)]);
+      assert(visits.filter(([place], i) => place !== atFirst[i]).length > 5);
+      for (const _ of range(60)) {
+        await world.advance(500);
+        for (const [i, client] of clients.entries()) {
+          if (visits[i].at(-1) !== placeOf(client)) visits[i].push(placeOf(client));
+        }
+      }
+      for (const places of visits) assertEquals(places, [...new Set(places)]);
+      const away = clients.filter((client, i) => placeOf(client) !== atFirst[i]);
+      assert(away.length <= (isBalanced ? 3 : 0), `${away.length} have not returned`);
+      const settled = dials;
+      await world.advance(30_000);
+      assertEquals(dials, settled);
+    });
+  }
+
+  it("move to a member that has returned without a failure, gap, reordering or lost lock", async () => {
+    const { world, connect, join, members } = await setUp("abc", { partitions: 3 });
+    const [a, b, c] = members, first = a.self.addr;
+    const options = { endpoints: [first], discover: false };
+    let serving = a, onDial, isQuiet = false;
+    const client = await connect(options, "app", async () => (await onDial?.(), serving.self.addr));
+    const log = { calls: [], own: [], other: [], gaps: 0 };
+    const handlers = () => ({ note: (i) => void log.calls.push(i) });
+    for (const member of [b, c]) objects(member, "log", handlers);
+    const onGap = () => log.gaps++;
+    await channel(b, "own").subscribe((i) => log.own.push(i), { onGap });
+    await client.channel("other").subscribe((i) => log.other.push(i), { onGap });
+    serving = c;
+    await a.close();
+    const [lock] = await Promise.all([client.acquire("lock"), world.advance(1_000)]);
+    objects(serving = await join("a"), "log", handlers);
+    await world.advance(2_500);
+    assertEquals(linkOf(client).roster.self, "c");
+    const [key] = range(99).map(String).filter((key) => b.isLeader(key));
+    // What takes the old way is late, so that what takes the new way could overtake it.
+    onDial = () => {
+      world.split(["c", "app"], ["a", "b"]);
+      clock.setTimer(40, () => isQuiet = true);
+      clock.setTimer(50, () => world.split(["c"], ["a", "b", "app"]));
+      clock.setTimer(70, () => isQuiet = false);
+      clock.setTimer(250, () => world.split());
+      return new Promise((resolve) => clock.setTimer(51, resolve));
+    };
+    const [{ clock }, sent, counts, own] = [runtimeOf(b), [], [], []], all = range(1_500);
+    for (const i of all) {
+      clock.setTimer(i * 5, () =>
+        sent.push(
+          client.objects("log").get(key).note(i),
+          isQuiet || client.channel("own").publish(own.push(i)),
+          channel(b, "other").publish(i),
+          i % 10 === 0 && client.store("s").increment("n").then(({ value }) => counts.push(value)),
+        ));
+    }
+    await world.advance(12_000);
+    await Promise.all(sent);
+    assertEquals(linkOf(client).roster.self, "a");
+    assertEquals(log, { calls: all, own: own.map((_, i) => i + 1), other: all, gaps: 0 });
+    assertEquals([counts, lock.signal.aborted], [range(150).map((i) => i + 1), false]);
   });
 
   it("get each message once, without a gap, while their member closes", async () => {

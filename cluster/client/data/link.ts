@@ -7,6 +7,7 @@ import {
   PING,
   type REFUSALS,
   REQUEST,
+  type Roster,
   type Routing,
 } from "../../member/relay/protocol.ts";
 import { ClusterError } from "../../coordination/errors.ts";
@@ -46,10 +47,15 @@ export class Link {
   /** It changes with each bootstrap. It is empty for members of release 0.6.0 or earlier. */
   clusterId: string = "";
   isRetired: boolean = false;
-  /** These three are the member's last status. */
+  /** Whether it is retired only because the client prefers another member. */
+  isAbandoned: boolean = false;
+  /** These four are the member's last status. */
+  roster: Roster | undefined;
   routing: Routing | undefined;
   isClosing: boolean = false;
   causes: ReadonlyMap<number, Cause> = new Map();
+  readonly #abandoned = Promise.withResolvers<void>();
+  readonly abandoned: Promise<void> = this.#abandoned.promise;
   readonly #options: LinkOptions;
   readonly #connection: Connection;
   /** The `reject` of each call in flight, with whether the call is movable. */
@@ -93,19 +99,28 @@ export class Link {
   /** Makes it unusable, and closes it once its calls have ended. */
   retire(): void {
     this.isRetired = true;
+    this.isAbandoned = false;
+  }
+
+  /** Marks a link that has just been retired as one whose member still serves it. */
+  abandon(): void {
+    this.isAbandoned = true;
+    this.#abandoned.resolve();
   }
 
   /** Resolves to the reason for which the member refuses calls, if it does. */
   async probe(): Promise<keyof typeof REFUSALS | undefined> {
     const suspicions = this.#suspicions;
+    const follow = this.#options.follow?.(this);
     const response = await this.#call(REQUEST, {
       type: "ready",
-      follow: this.#options.follow?.(this),
+      follow: follow && { ...follow, newestSession: this.roster?.newestSession ?? 0 },
     });
     if (response.type === "refused") return response.why;
     if (response.type === "result") {
       this.clusterId = response.value;
       this.routing = response.status?.routing ?? this.routing;
+      this.roster = response.status?.roster ?? this.roster;
       this.isClosing = response.status?.isClosing === true;
       this.causes = new Map(response.status?.causes);
     }

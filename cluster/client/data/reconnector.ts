@@ -13,6 +13,7 @@ import type { Attempt } from "../scope.ts";
 import type { Dialer } from "./dialer.ts";
 import { type Failure, failureOf, permanentReasonOf } from "./failures.ts";
 import { Link, type LinkOptions } from "./link.ts";
+import { Spreader } from "./spreader.ts";
 
 /** A request's destination is dialled at most this often. */
 const DETOUR_MS = 2_000;
@@ -27,6 +28,8 @@ export interface ReconnectorOptions
   readonly clusterName: string;
   /** Returns the known addresses, best first. */
   readonly addresses: () => readonly string[];
+  /** Returns the addresses over which clients are meant to spread. */
+  readonly endpoints: () => readonly string[];
   /** Returns whether a link is needed although no call waits. */
   readonly staysConnected: () => boolean;
   /** Gets each link that the loop has chosen, before any call does. A closing member's link stays open until this settles. */
@@ -38,6 +41,8 @@ export interface ReconnectorOptions
 /** A call that needs a link. */
 export interface Caller {
   readonly destination: string | undefined;
+  /** The link of the earlier calls that it must not overtake. */
+  readonly pin?: { readonly link: Link | undefined } | undefined;
   /** The call's own failures, by address. It skips the members that lack its objects. */
   readonly failures: ReadonlyMap<string, Failure>;
 }
@@ -58,6 +63,8 @@ export class Reconnector {
   /** Each dial and each open link has one, which ends it. */
   readonly #releases = new Set<AbortController>();
   readonly #waiters = new Set<Waiter>();
+  readonly #closed = new AbortController();
+  readonly #spreader: Spreader;
   #current: Link | undefined;
   /** The address that failed last is tried last. */
   #suspect: string | undefined;
@@ -65,10 +72,21 @@ export class Reconnector {
   #detourUntilMs = -Infinity;
   #hasConnected = false;
   #isRunning = false;
-  #isClosed = false;
 
   constructor(options: ReconnectorOptions) {
     this.#options = options;
+    this.#spreader = new Spreader({
+      ...options,
+      closed: this.#closed.signal,
+      addresses: options.endpoints,
+      current: () => this.#isRunning ? undefined : this.current,
+      dial: (addr) => this.#dial(addr),
+      moveTo: (link) => this.#moveTo(link),
+    });
+  }
+
+  get #isClosed(): boolean {
+    return this.#closed.signal.aborted;
   }
 
   /** The link for new calls, if there is one now. */
@@ -77,7 +95,8 @@ export class Reconnector {
   }
 
   /** Resolves to a link, or to the reason of a permanent failure. It never settles once `attempt` has aborted. */
-  link({ destination, failures }: Caller, attempt: Attempt): Promise<Link | string> {
+  link({ destination, failures, pin }: Caller, attempt: Attempt): Promise<Link | string> {
+    if (pin?.link?.isAbandoned && failures.size === 0) return Promise.resolve(pin.link);
     const link = (destination && this.#linkAt(destination)) || this.#current;
     if (link?.isUsable() && !lacksObjects(failures.get(link.addr))) {
       // A periodic probe may have cleared the link before the loop, and earlier calls go first.
@@ -111,7 +130,7 @@ export class Reconnector {
   }
 
   close(): void {
-    this.#isClosed = true;
+    this.#closed.abort();
     this.#backoff?.abort();
     for (const release of this.#releases) release.abort();
   }
@@ -132,6 +151,7 @@ export class Reconnector {
       else link.rejectMovable(refusalOf(refusal));
     } else if (link === this.#current) {
       this.#options.onStatus?.(link);
+      this.#spreader.observe(link);
       if (!link.isClosing) return;
       this.#suspect = link.addr;
       this.#start();
@@ -204,9 +224,21 @@ export class Reconnector {
       if (previous?.isClosing && previous !== this.#current) previous.release();
     });
     this.#options.onStatus?.(link);
+    this.#spreader.observe(link);
     for (const waiter of this.#waiters) {
       if (!waiter.skipped.has(link.addr)) this.#settle(waiter, link);
     }
+  }
+
+  /** The calls on the previous link end there. */
+  #moveTo(link: Link): void {
+    const previous = this.#current!, known = this.#links.get(link.addr);
+    this.#current = link;
+    if (known !== undefined) this.retire(known);
+    this.retire(previous);
+    previous.abandon();
+    this.#links.set(link.addr, link);
+    this.#use(link);
   }
 
   #settle(waiter: Waiter, linkOrReason: Link | string): void {
@@ -250,7 +282,11 @@ export class Reconnector {
   async #connect(addr: string): Promise<Link> {
     const known = this.#links.get(addr);
     // A load balancer may choose another member for the address of one that is closing.
-    if (known === undefined || known.isClosing) return await this.#dial(addr);
+    if (known === undefined || known.isClosing) {
+      const link = await this.#dial(addr);
+      if (!link.isRetired) this.#links.set(addr, link);
+      return link;
+    }
     const refusal = await known.probe();
     if (refusal === undefined) return known;
     this.retire(known);
@@ -279,7 +315,6 @@ export class Reconnector {
       if (name !== clusterName) throw new Error(`it belongs to the cluster ${shown(name)}`);
       if (refusal !== undefined) throw refusalOf(refusal);
       if (link.isRetired || (link.isClosing && this.current)) throw refusalOf("closing");
-      this.#links.set(addr, link);
       return link;
     } catch (error) {
       release.abort();

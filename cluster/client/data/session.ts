@@ -46,6 +46,8 @@ export class Session<Request extends ServiceRequest = never> implements ClientSe
   readonly #random: () => number;
   readonly #options: SessionOptions;
   readonly #reconnector: Reconnector;
+  /** For each `orderKey` with unfinished requests: their number, and the link of the latest. */
+  readonly #pins = new Map<string, { count: number; link: Link | undefined }>();
   /** The number of unfinished requests that {@link drain} waits for. */
   #undrained = 0;
 
@@ -67,6 +69,8 @@ export class Session<Request extends ServiceRequest = never> implements ClientSe
       addresses.map((addr) => ({ addr, rank: random() })).sort((a, b) => a.rank - b.rank).map((
         { addr },
       ) => addr);
+    const discovered = () =>
+      cache.view.members.filter(({ live }) => live && discover).map(({ addr }) => addr);
     this.#reconnector = new Reconnector({
       staysConnected: () => false,
       ...options,
@@ -77,12 +81,8 @@ export class Session<Request extends ServiceRequest = never> implements ClientSe
       timeoutMs,
       clusterName: cache.received!.cluster,
       // Endpoints come before members, whose own addresses a script may not reach.
-      addresses: () => [
-        ...shuffled(given),
-        ...shuffled(
-          cache.view.members.filter(({ live }) => live && discover).map(({ addr }) => addr),
-        ),
-      ],
+      addresses: () => [...shuffled(given), ...shuffled(discovered())],
+      endpoints: () => shuffled(given.length > 0 ? given : discovered()),
     });
   }
 
@@ -124,7 +124,13 @@ export class Session<Request extends ServiceRequest = never> implements ClientSe
     const reconnector = this.#reconnector;
     const scope = new Scope(this.context, options as TimedOptions);
     const failures = new Map<string, Failure>();
+    const { orderKey } = options;
+    const pin = orderKey === undefined
+      ? undefined
+      : this.#pins.get(orderKey) ?? { count: 0, link: reconnector.current };
+    if (pin !== undefined && pin.count++ === 0) this.#pins.set(orderKey!, pin);
     const caller = {
+      pin,
       failures,
       destination: this.context.settings.discover ? options.destination : undefined,
     };
@@ -151,6 +157,7 @@ export class Session<Request extends ServiceRequest = never> implements ClientSe
           throw failure(link ?? outageReasonOf([...failures.values()]));
         }
         link.assertWritable();
+        if (pin !== undefined) pin.link = link;
         const { addr } = link, hasFailedHere = failures.has(addr);
         const mayHaveRunBefore: boolean = mayHaveRun;
         let response: ClientResponse | undefined;
@@ -196,6 +203,7 @@ export class Session<Request extends ServiceRequest = never> implements ClientSe
       }
     } finally {
       if (isDrained) this.#undrained--;
+      if (pin !== undefined && --pin.count === 0) this.#pins.delete(orderKey!);
       scope.dispose();
     }
   }

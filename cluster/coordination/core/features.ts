@@ -155,6 +155,8 @@ const LEVELS = {
   tombstones: 9,
   /** Objects and partitions record the highest appended name that was deleted. */
   appendMarks: 9,
+  /** Members tell clients of each other, so that those spread again after a restart. */
+  rosters: 9,
 } as const;
 
 /** The name of a feature. */

@@ -9,7 +9,14 @@ import type { MemberContext } from "../../coordination/member_context.ts";
 import { levelOf } from "../../coordination/protocol.ts";
 import { causeOfStall } from "../../store/caller/failures.ts";
 import type { Connection } from "../../../transport/rpc/connection.ts";
-import { CHANGED, type Follow, MAX_STALLED, type MemberStatus, type Routing } from "./protocol.ts";
+import {
+  CHANGED,
+  type Follow,
+  MAX_STALLED,
+  type MemberStatus,
+  type Roster,
+  type Routing,
+} from "./protocol.ts";
 
 /** The streams whose clients follow this member's status. */
 export class Followers {
@@ -47,15 +54,28 @@ export class Followers {
     for (const stream of this.#streams.keys()) stream.notify(CHANGED, null);
   }
 
-  statusFor(stream: Connection, { version, stalled = [] }: Follow): MemberStatus {
+  statusFor(stream: Connection, { version, stalled = [], newestSession }: Follow): MemberStatus {
     if (!this.#streams.has(stream)) stream.closeListeners.add(() => this.#streams.delete(stream));
     const routing = version === undefined ? undefined : this.#routing;
     this.#streams.set(stream, routing?.version);
     return {
       routing: routing?.version === version ? undefined : routing,
+      roster: newestSession === undefined ? undefined : this.#rosterAfter(newestSession),
       isClosing: this.#moveDeadlineMs !== undefined,
       causes: stalled.slice(0, MAX_STALLED).map((id) => [id, causeOfStall(this.#context, id)]),
     };
+  }
+
+  #rosterAfter(known: number): Roster | undefined {
+    const { state, local } = this.#context;
+    if (!hasFeature(state, "rosters")) return undefined;
+    const serving = state.members.filter(({ session, leaving, quarantine }) =>
+      session !== undefined && !leaving && !quarantine
+    );
+    const newestSession = Math.max(0, ...serving.map(({ session }) => session!.number));
+    const self = state.members.find(({ id }) => id === local.member)?.name;
+    if (newestSession === known || self === undefined) return undefined;
+    return { self, names: serving.map(({ name }) => name), newestSession };
   }
 
   /** Most changes of the state leave it, and its version, as they are. */

@@ -47,11 +47,24 @@ export interface Follow {
   /** The version of the routing that this stream has, or 0. Without it, no routing is sent. */
   readonly version?: number;
   readonly stalled?: readonly number[];
+  /** That of the roster which this stream has, or 0. Without it, no roster is sent. */
+  readonly newestSession?: number;
+}
+
+/** The members that a client could use. It needs protocol level 9. */
+export interface Roster {
+  /** The name of the member that sent it. */
+  readonly self: string;
+  readonly names: readonly string[];
+  /** The number of the newest session among them, which changes when a member arrives. */
+  readonly newestSession: number;
 }
 
 export interface MemberStatus {
   /** It is absent if the stream has this version. */
   readonly routing: Routing | undefined;
+  /** It is absent if no member has arrived since the one that the stream has. */
+  readonly roster?: Roster | undefined;
   /** Whether the client should move. The member serves it meanwhile. */
   readonly isClosing: boolean;
   readonly causes: readonly (readonly [stalledPartition: number, cause: Cause])[];

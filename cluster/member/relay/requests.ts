@@ -42,7 +42,7 @@ const RULES = {
     needsPolicies: true,
   },
   worker: { harmless: ["watch", "heartbeat", "heartbeats", "leave"], needsPolicies: true },
-  channel: { harmless: ["count", "subscribe", "poll", "finish"], isSentOnce: true },
+  channel: { harmless: ["count", "subscribe", "poll", "finish", "confirm"], isSentOnce: true },
   object: { isSentOnce: true },
   bullmq: { harmless: ["wait"] },
 } as const;

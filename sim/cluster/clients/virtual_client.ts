@@ -22,6 +22,8 @@ export async function virtualClient(
   host: Pick<SimulatedHost, "clock" | "wallMs" | "random" | "defer" | "transport" | "during">,
   topology: Topology,
   options: ClientOptions,
+  /** Stands in for a load balancer. */
+  route: (addr: string) => string | Promise<string> = (addr) => addr,
 ): Promise<ClusterClient> {
   const settings = settingsOf(options), cache = new Cache(undefined);
   cache.offer(topology);
@@ -42,7 +44,12 @@ export async function virtualClient(
     pacer: new Pacer({ clock, defer }),
     waiting: host.during,
     async dial(addr, signal) {
-      const conn = await within(clock, settings.connectTimeoutMs, streams.dial(addr, { signal }));
+      const to = await route(addr);
+      const conn = await within(
+        clock,
+        settings.connectTimeoutMs,
+        streams.dial(to, { signal }),
+      );
       if (conn === undefined) throw new Error("it has not responded");
       return conn;
     },

@@ -2,7 +2,7 @@
  * The remote endpoint of channels. The subscriptions are registered on one stream, which the client
  * polls. Any failure closes that stream, so an open one has lost nothing.
  *
- * When its member is closing, the client subscribes at another before it drains the old stream. The
+ * When it moves from a member that still runs, the client subscribes at the next before it drains the old stream. The
  * two then overlap, and the publishers' sequence numbers tell which messages it has had already.
  *
  * @module
@@ -100,10 +100,11 @@ export class ClientChannels implements Channels {
   }
 
   /** The counts are read when it is sent, which may be after an outage. */
-  #announcement(channels: readonly string[]): StreamRequest {
+  #announcement(channels: readonly string[], overlaps: boolean = false): StreamRequest {
     const all = this.#counts;
     return {
       kind: "subscribe",
+      overlaps,
       get counts() {
         return channels.map((name) => [name, all.get(name) ?? 0] as const);
       },
@@ -116,9 +117,9 @@ export class ClientChannels implements Channels {
     if (link.isRetired) return Promise.reject(new Error("it is disconnected"));
     const takeOver = async () => {
       try {
-        await send(link, this.#announcement([...this.#counts.keys()]));
+        await send(link, this.#announcement([...this.#counts.keys()], previous !== undefined));
         await previous?.ready.catch(() => {});
-        if (previous?.link.isClosing) {
+        if (previous?.link.isClosing || previous?.link.isAbandoned) {
           await send(previous.link, { kind: "finish" }).then(() => this.#polling, () => {});
         }
       } catch (error) {

@@ -1,6 +1,6 @@
 import { ClusterError } from "../../../coordination/errors.ts";
 import { Queue } from "../../../../kit/pure/queue.ts";
-import type { ClientSession } from "../../../member/client_service.ts";
+import type { ClientLink, ClientSession } from "../../../member/client_service.ts";
 import { MAX_OUTBOX_BYTES, MAX_TURN_BYTES, OUTBOX_SLICE_BYTES } from "../core/limits.ts";
 import { type Message, sizeOf } from "../core/message.ts";
 import { SingleSends } from "../../../member/relay/order.ts";
@@ -17,6 +17,9 @@ export class Publisher {
   readonly #sends: SingleSends;
   readonly #batches = new Queue<Batch>();
   #bytes = 0;
+  #link: ClientLink<ChannelClientRequest> | undefined;
+  /** Resolves once the member that the client has left has passed on its messages. */
+  #confirmed: Promise<unknown> | undefined;
   #sending: Promise<void> | undefined;
 
   constructor(session: Pick<ClientSession<ChannelClientRequest>, "request">, clientId: string) {
@@ -49,12 +52,25 @@ export class Publisher {
     return batch.promise;
   }
 
+  readonly #served = (link: ClientLink<ChannelClientRequest>): void => {
+    if (link === this.#link) return;
+    this.#link = link;
+    void link.abandoned.then(() => {
+      this.#confirmed = link.request({ type: "channel", request: { kind: "confirm" } }, true)
+        .catch(() => {}); // subscribers learn of a loss from their own member
+    });
+  };
+
   async #send(): Promise<void> {
     await undefined; // batches the calls of this turn
+    const options = { served: this.#served };
     while (this.#batches.size > 0) {
+      await this.#confirmed;
       const { messages, bytes, resolve, reject } = this.#batches.shift();
       const request = { kind: "publish", messages } as const;
-      await this.#sends.run((order) => this.#session.request({ type: "channel", request, order }))
+      await this.#sends.run((order) =>
+        this.#session.request({ type: "channel", request, order }, options)
+      )
         .finally(() => this.#bytes -= bytes).then(() => resolve(), reject);
     }
     this.#sending = undefined;

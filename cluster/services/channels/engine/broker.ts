@@ -79,6 +79,15 @@ export class Broker {
     await messages.map((message) => this.#send(message)).at(-1);
   }
 
+  /** Resolves once each peer has received all messages so far, or has lost its link. */
+  async confirm(): Promise<void> {
+    const mesh = this.#mesh;
+    this.#flush();
+    for (const { outbound } of mesh.peers) outbound?.confirm();
+    const isConfirmed = () => !mesh.peers.some(({ outbound }) => outbound?.unconfirmed);
+    await until(this.#watchers, isConfirmed, "publish", undefined, this.#context.calls.errorOf);
+  }
+
   /** Counts a subscription, even if it fails, and resolves once the peers know of it. */
   async subscribe(
     channel: string,

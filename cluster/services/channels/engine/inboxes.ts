@@ -7,6 +7,8 @@ export class Inbox {
   readonly counts: Map<string, number> = new Map();
   /** Whether a subscription is in force or a message has arrived. Before that nothing can be missed. */
   isActive: boolean = false;
+  /** Whether its client's former stream still gets all messages, so that none is missed here. */
+  isOverlapped: boolean = false;
   /** Whether its client has moved, so that nothing more is added. */
   isFinished: boolean = false;
   /** Called when there is something to fetch. */
@@ -28,7 +30,7 @@ export class Inbox {
   }
 
   pushGap(): void {
-    if (!this.isActive) return;
+    if (!this.isActive || this.isOverlapped) return;
     this.#backlog.pushGap();
     this.wake?.();
   }

@@ -58,6 +58,8 @@ export class InboundLink extends Link {
 export class OutboundLink extends Link {
   /** The peer's subscriptions by channel. */
   readonly counts: Map<string, number> = new Map();
+  /** The number of {@link confirm} calls that the peer has not answered. */
+  unconfirmed: number = 0;
   /** All messages, until the peer has said which channels it wants. */
   #held: Message[] | undefined = [];
   /** What is held, or sent and not acknowledged. */
@@ -115,6 +117,17 @@ export class OutboundLink extends Link {
       bytes = 0;
     }
     if (batch.length > 0) this.#sendBatch(batch, bytes);
+  }
+
+  /** Asks the peer to confirm that it has received everything so far. */
+  confirm(): void {
+    const { isEstablished } = this;
+    this.unconfirmed++;
+    this.call(PING, null, () => {
+      this.unconfirmed--;
+      // Held messages were sent after the first request.
+      if (!isEstablished) this.confirm();
+    });
   }
 
   /** Closes the link once the peer has received everything. */

@@ -32,11 +32,18 @@ export type ChannelRequest =
   | { readonly kind: "publish"; readonly messages: readonly Message[] }
   | { readonly kind: "count"; readonly channel: string }
   /** Sets the stream's counts of these channels, and responds once the other members know them. */
-  | { readonly kind: "subscribe"; readonly counts: Counts }
+  | {
+    readonly kind: "subscribe";
+    readonly counts: Counts;
+    /** Whether the client has a former stream, of whose gaps it learns by itself, until the response. */
+    readonly overlaps?: boolean;
+  }
   /** A long poll for the stream's next {@link Delivery}s, or `null` once a finished stream has no more. */
   | { readonly kind: "poll" }
   /** From level 7: ends the stream's subscriptions, after all messages that members have sent so far. */
-  | { readonly kind: "finish" };
+  | { readonly kind: "finish" }
+  /** From level 9: responds once the other members have what this one has sent. */
+  | { readonly kind: "confirm" };
 
 /** What the relay needs of a client's connection. */
 export type ClientStream = Pick<Connection, "isClosed" | "closeListeners">;
@@ -72,9 +79,11 @@ export class ChannelRelay {
         return await this.#broker.subscriberCount(request.channel, {});
       case "subscribe":
         if (!Array.isArray(request.counts) || !request.counts.every(isCount)) break;
-        return stream.isClosed ? undefined : await this.#subscribe(request.counts, stream);
+        return stream.isClosed ? undefined : await this.#subscribe(request, stream);
       case "finish":
         return await this.#finish(this.#inboxOf(stream));
+      case "confirm":
+        return await this.#broker.confirm();
       case "poll":
         return stream.isClosed ? [] : await this.#poll(this.#inboxOf(stream));
     }
@@ -85,7 +94,10 @@ export class ChannelRelay {
     return this.#context.connect(CHANNELS) as Broker;
   }
 
-  async #subscribe(counts: Counts, stream: ClientStream): Promise<void> {
+  async #subscribe(
+    { counts, overlaps }: ChannelRequest & { readonly kind: "subscribe" },
+    stream: ClientStream,
+  ): Promise<void> {
     const { subscribers } = this.#broker, { inboxes } = subscribers;
     const inbox = this.#inboxOf(stream);
     const added = counts.filter(([channel, count]) => count > 0 && !inbox.counts.has(channel));
@@ -100,7 +112,10 @@ export class ChannelRelay {
       );
     }
     for (const [channel, count] of counts) inboxes.set(inbox, channel, count);
+    // A member that has just begun to use channels hears of its peers' earlier messages as a gap.
+    if (overlaps === true) inbox.isOverlapped = true;
     await this.#broker.announce(counts.map(([channel]) => channel), undefined);
+    if (overlaps === true) inbox.isOverlapped = false;
     inbox.isActive ||= counts.length > 0;
   }
 

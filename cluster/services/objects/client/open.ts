@@ -28,12 +28,13 @@ function clientObjects<T>(
   const call = async (key: string, method: string, values: readonly unknown[]) => {
     const args = packAll(values, callRule({ kind, key }, method, "arguments"));
     const trace = traceContext();
+    const orderKey = `${kind.length} ${kind}${key}`;
     const send = () =>
       calls.run((order) =>
-        session.request({ type: "object", kind, key, method, args, trace, order })
+        session.request({ type: "object", kind, key, method, args, trace, order }, { orderKey })
       );
     const { value } = await new Promise<Served>((resolve, reject) =>
-      windows.submit(`${kind.length} ${kind}${key}`, {
+      windows.submit(orderKey, {
         bytes: args.reduce((sum, { length }) => sum + length, 0),
         start: () => send().then(resolve, reject),
         refuse: () => reject(failureOf(labelOf({ kind, key }), "overloaded", false)),
