@@ -27,6 +27,14 @@ export interface AdapterOptions extends Pick<StoreOptions, "evict" | "maxBytes" 
 /** Options of the adapters that serve as caches. With `evict: "lru"`, a failed write is only logged. */
 export interface CacheOptions extends AdapterOptions, Pick<ReadOptions, "from"> {}
 
+export const ADAPTER_OPTIONS: readonly string[] = [
+  "name",
+  "evict",
+  "maxBytes",
+  "persist",
+  "timeoutMs",
+];
+
 /** @throws {TypeError | RangeError} When `cluster` or an option is invalid. */
 export function checkArguments(
   action: string,
@@ -35,14 +43,7 @@ export function checkArguments(
   ownOptions: readonly string[] = [],
 ): void {
   checkHost(cluster, action);
-  assertOptions(action, options, [
-    "name",
-    "evict",
-    "maxBytes",
-    "persist",
-    "timeoutMs",
-    ...ownOptions,
-  ]);
+  assertOptions(action, options, [...ADAPTER_OPTIONS, ...ownOptions]);
   const { from = "leader", timeoutMs } = options;
   if (from !== "leader" && from !== "nearest") {
     throw new TypeError(misuse(action, "'from' must be leader or nearest", from));

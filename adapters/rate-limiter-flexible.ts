@@ -11,7 +11,8 @@ import type { StoreEntry } from "../cluster/mod.ts";
 import { CounterOptions, type LimiterOptions } from "./_counters.ts";
 import { storeKey } from "./_entries.ts";
 import type { AdapterHost } from "./_host.ts";
-import { checkArguments } from "./_options.ts";
+import { warnIgnored } from "../kit/ignored_options.ts";
+import { ADAPTER_OPTIONS, checkArguments } from "./_options.ts";
 import { StoreCalls } from "./_store_calls.ts";
 
 export type { AdapterHost, LimiterOptions };
@@ -144,12 +145,20 @@ class ClusterLimiter extends Store {
  *
  * @param cluster A member, a client, a promise or a function: see {@link AdapterHost}.
  * @throws {TypeError | RangeError} When an argument is invalid. The library throws an `Error` for its own options.
+ * An unknown option is ignored, with a warning.
  */
 export function flexibleLimiter(
   cluster: AdapterHost,
   options: FlexibleLimiterOptions,
 ): LibraryLimiter {
   const action = "create a limiter for rate-limiter-flexible";
-  checkArguments(action, cluster, options, ["confirm", ...LIBRARY_OPTIONS]);
+  const known = [...ADAPTER_OPTIONS, "confirm", ...LIBRARY_OPTIONS];
+  // Applications pass on whole configurations, which the library's own stores accept.
+  if (typeof options === "object" && options !== null) {
+    warnIgnored("flexibleLimiter", options, known);
+    const entries = Object.entries(options).filter(([name]) => known.includes(name));
+    options = Object.fromEntries(entries) as FlexibleLimiterOptions;
+  }
+  checkArguments(action, cluster, options, known);
   return new ClusterLimiter(cluster, action, options);
 }

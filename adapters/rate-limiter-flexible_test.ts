@@ -102,15 +102,23 @@ describe("flexibleLimiter", needs("env", "read"), () => {
     assertEquals([await passes(insured), await passes(insured)], [true, false]);
   });
 
-  it("refuses a Redis client and points that are no number", async () => {
+  it("ignores unknown options with a warning, and refuses points that are no number", async () => {
     const { members: [member] } = await clusterOf("a");
     const options = { points: 1, duration: 1 };
-    assertThrows(
-      () => flexibleLimiter(member, { ...options, storeClient: {} }),
-      TypeError,
+    const { warn } = console, warnings = [];
+    console.warn = (text) => warnings.push(text);
+    let limiter;
+    try {
+      limiter = flexibleLimiter(member, { ...options, storeClient: {}, enabled: true, from: 1 });
+    } finally {
+      console.warn = warn;
+    }
+    assertEquals(warnings.join().match(/(?<=ignores the option ')\w+/g), [
       "storeClient",
-    );
-    const limiter = flexibleLimiter(member, options);
+      "enabled",
+      "from",
+    ]);
+    assertThrows(() => flexibleLimiter(member, { ...options, timeoutMs: -1 }), RangeError);
     await assertRejects(() => limiter.consume("ada", "many"), TypeError);
     assert(await passes(limiter));
   });

@@ -1,5 +1,6 @@
 // @ts-nocheck: test code
 import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
+import process from "node:process";
 import { describe, it } from "node:test";
 import { GOSSIP } from "../coordination/embedded.ts";
 import { served, settled, silent, testTls } from "../http/_harness.ts";
@@ -33,6 +34,20 @@ describe("createClient()", needs("net", "read", "env", "sys"), () => {
       assertEquals(world.asked, ["a /cluster/v1/watch"]);
     });
   }
+
+  it("reads CK_SEEDS and CK_SECRET", async () => {
+    const secret = crypto.randomUUID();
+    await using member = await Cluster.join({ listen: "127.0.0.1:0", secret, logger: false });
+    await assertRejects(() => createClient(), TypeError, "set CK_SEEDS");
+    // The real variables are shared with the tests on other threads.
+    const { env } = process;
+    process.env = { ...env, CK_SEEDS: member.self.addr, CK_SECRET: secret };
+    const pending = createClient({ timeoutMs: 30_000 });
+    await pending.finally(() => process.env = env);
+    await using client = await pending;
+    await client.store("s").set("key", 1);
+    assertEquals(await member.store("s").get("key"), 1);
+  });
 
   it("fails over to discovered members when its endpoint is isolated", async () => {
     await using world = await shop();

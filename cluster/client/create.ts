@@ -24,7 +24,7 @@ import { UnusableResponseError } from "./topology.ts";
 
 /**
  * Creates a client, and resolves when it has the cluster's view. Endpoints that do not answer are tried again until `timeoutMs`.
- * An adapter that is given the promise keeps trying after that.
+ * An adapter that is given the promise keeps trying after that. Without `endpoints` or `etcd`, it reads `CK_SEEDS` and `CK_SECRET`.
  *
  * @example Usage
  * ```ts
@@ -42,12 +42,13 @@ import { UnusableResponseError } from "./topology.ts";
  * @throws {TypeError | RangeError} When an option is unknown, missing or wrong.
  * @throws {ClusterError} `unreachable`, with each endpoint's error; `otherSecret`. Nothing is left open.
  */
-export function createClient(options: ClientOptions): PendingClient {
+export function createClient(options: ClientOptions = {}): PendingClient {
   const closed = new AbortController();
   let latest: Promise<ClusterClient> | undefined;
   const first = async () => {
     assertSupportedRuntime("create a client");
-    const settings = settingsOf(options);
+    const isComplete = options?.endpoints ?? options?.etcd ?? options === null;
+    const settings = settingsOf(isComplete ? options : (await loadData()).withVariables(options));
     const signal = AbortSignal.any([closed.signal, settings.signal ?? closed.signal]);
     const attempt = () => {
       latest = connect({ ...settings, signal });
@@ -119,7 +120,7 @@ async function loadData(): Promise<DataModule> {
   const loaded = { ...await loading };
   if (loaded.openData !== undefined) return loaded;
   throw new TypeError(
-    "Cannot create a client with 'secret' or 'tls' in a browser bundle: bundle it for Node",
+    "Cannot create a client with 'secret', 'tls' or no 'endpoints' in a browser bundle: bundle it for Node",
   );
 }
 

@@ -12,7 +12,7 @@ import { shown } from "../../kit/pure/words.ts";
 import type { ClientTlsOptions } from "../../transport/http2/options.ts";
 import { checkEncryption, type Encryption } from "../../kit/secrets.ts";
 
-/** Options of {@link createClient}. Give `endpoints` or `etcd`. Times are whole milliseconds. */
+/** Options of {@link createClient}. Without `endpoints` or `etcd`, the defaults of `endpoints` and `secret` are `CK_SEEDS` and `CK_SECRET`. Times are whole milliseconds. */
 export interface ClientOptions {
   /** `host:port` of members, which stands for `http://host:port/cluster`, or URLs where `cluster.api()` is mounted. Entries may be comma-separated. */
   readonly endpoints?: readonly string[];
@@ -97,10 +97,6 @@ export function settingsOf(options: ClientOptions): Settings {
     );
   }
   checkEncryption(ACTION, secret, options.encryption);
-  const { logger = false } = options;
-  if (
-    logger !== false && (typeof logger?.warn !== "function" || typeof logger.error !== "function")
-  ) fail("'logger' must be a logger or false", logger);
   const headers = Object.fromEntries(new Headers(options.headers));
   const isSecurePage = pageUrl()?.startsWith("https:") === true;
   return {
@@ -133,6 +129,6 @@ function urlOf(text: string, isSecure: boolean): string {
   return url.origin + (hasPath ? url.pathname.replace(/\/$/, "") : "/cluster");
 }
 
-function fail(rule: string, value: unknown): never {
+export function fail(rule: string, value: unknown): never {
   throw new TypeError(misuse(ACTION, rule, shown(value)));
 }

@@ -5,6 +5,7 @@ import { Server } from "socket.io";
 import { createAdapter } from "../../../adapters/socket.io.ts";
 import { backendOf } from "../../coordination/coordination.ts";
 import { channel, queue } from "../../services/messaging.ts";
+import { acquire, exclusive } from "../../services/jobs/mod.ts";
 import { objects } from "../../services/objects/mod.ts";
 import { assertRefused, clusterOf, MIB, range, usageOf } from "../../store/_harness.ts";
 import { runtimeOf } from "../../store/wal/_harness.ts";
@@ -131,6 +132,23 @@ describe("a client's calls", () => {
   });
 });
 
+describe("the functions of members", () => {
+  it("take a client, and reach the same queues, channels and locks", async () => {
+    const { world, client, members: [a] } = await setUp("a");
+    const seen = [];
+    await channel(a, "news").subscribe((one) => seen.push(one));
+    await channel(client, "news").publish("message");
+    queue(a, "mail").work(({ data }) => void seen.push(data));
+    await queue(client, "mail").add("task");
+    const [lock] = await Promise.all([acquire(client, "lock"), world.advance(1_000)]);
+    assertEquals(await acquire(a, "lock", { ifAvailable: true }), undefined);
+    const next = exclusive(client, "lock", ({ token }) => token);
+    await Promise.all([lock.release(), world.advance(1_000)]);
+    assert(await next > lock.token);
+    assertEquals(seen, ["message", "task"]);
+  });
+});
+
 describe("a client's result()", () => {
   for (const maxProtocol of [6, 7]) {
     it(`outlasts an outage that is longer than its timeout, at level ${maxProtocol}`, async () => {
@@ -206,8 +224,8 @@ describe("clients", () => {
     const { world, connect, join, members } = await setUp("abc", { partitions: 3 });
     const [a, b, c] = members, first = a.self.addr;
     const options = { endpoints: [first], discover: false };
-    let serving = a, onDial, isQuiet = false;
-    const client = await connect(options, "app", async () => (await onDial?.(), serving.self.addr));
+    let serving = a, onDial = () => {}, isQuiet = false;
+    const client = await connect(options, "app", async () => (await onDial(), serving.self.addr));
     const log = { calls: [], own: [], other: [], gaps: 0 };
     const handlers = () => ({ note: (i) => void log.calls.push(i) });
     for (const member of [b, c]) objects(member, "log", handlers);

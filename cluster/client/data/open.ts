@@ -16,6 +16,7 @@ import { type ClientEnvironment, environmentOf } from "./environment.ts";
 import { ClientStores } from "./stores.ts";
 import type { ClientStoreOptions } from "./types.ts";
 
+export { withVariables } from "./variables.ts";
 export { viewFetchFor } from "./view_fetch.ts";
 
 /** What the secret adds to a client. */

@@ -6,6 +6,8 @@
  */
 import { abortable } from "@std/async";
 import type { Cluster } from "../../../cluster.ts";
+import type { ClusterClient } from "../../../client/client.ts";
+import { isClient } from "../../../member/handles/is_client.ts";
 import { type HostInternals, internalsOf } from "../../../member/internals.ts";
 import { redeclare } from "../../../member/handles/redeclarations.ts";
 import { replacementOf } from "../../../member/handles/replacement.ts";
@@ -32,8 +34,9 @@ const CALL_OPTIONS = ["signal"];
  * subscribers at most once, in the order in which its member published. It works with every
  * coordination strategy, and may be created before the member starts.
  *
+ * @param cluster A member, or a client with the secret.
  * @param name 1 to 200 characters.
- * @throws {TypeError} When `cluster` is no `Cluster`, or the name is invalid.
+ * @throws {TypeError} When `cluster` is neither, or the name is invalid.
  *
  * @example Usage
  * ```ts
@@ -52,8 +55,9 @@ const CALL_OPTIONS = ["signal"];
  * assertEquals(titles, ["Hello"]);
  * ```
  */
-export function channel<T = unknown>(cluster: Cluster, name: string): Channel<T> {
+export function channel<T = unknown>(cluster: Cluster | ClusterClient, name: string): Channel<T> {
   warnIgnored("channel", arguments[2]);
+  if (isClient(cluster, "use a channel")) return cluster.channel<T>(name);
   return channelOf(internalsOf(cluster, "use a channel"), name);
 }
 

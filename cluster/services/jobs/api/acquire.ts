@@ -1,6 +1,8 @@
 import type { Cluster } from "../../../cluster.ts";
+import type { ClusterClient } from "../../../client/client.ts";
+import { isClient } from "../../../member/handles/is_client.ts";
 import type { CallOptions } from "../../../../kit/calls.ts";
-import type { AcquiredLock } from "../lock_handle.ts";
+import { type AcquiredLock, ACTION } from "../lock_handle.ts";
 import type { ExclusiveOptions } from "./exclusive.ts";
 import { locksOf } from "./session_tickets.ts";
 
@@ -23,6 +25,7 @@ import { locksOf } from "./session_tickets.ts";
  * assert(second.token > first.token);
  * ```
  *
+ * @param cluster A member, or a client with the secret.
  * @param name 1 to 512 characters.
  * @param options `signal` ends the waiting, and does not release the lock.
  * @throws {ClusterError} The lock was not taken. `noMajority`: no place in the queue was stored for 30 s. `overloaded`: 10,000 calls of this
@@ -30,7 +33,7 @@ import { locksOf } from "./session_tickets.ts";
  * @throws {TypeError} When an argument is wrong.
  */
 export function acquire(
-  cluster: Cluster,
+  cluster: Cluster | ClusterClient,
   name: string,
   options?: CallOptions & { readonly ifAvailable?: false },
 ): Promise<AcquiredLock>;
@@ -52,14 +55,15 @@ export function acquire(
  * @throws {ClusterError} As without the option, and `upgradePending` until all members support protocol version 2.
  */
 export function acquire(
-  cluster: Cluster,
+  cluster: Cluster | ClusterClient,
   name: string,
   options: ExclusiveOptions,
 ): Promise<AcquiredLock | undefined>;
 export async function acquire(
-  cluster: Cluster,
+  cluster: Cluster | ClusterClient,
   name: string,
   options?: ExclusiveOptions,
 ): Promise<AcquiredLock | undefined> {
+  if (isClient(cluster, ACTION)) return await cluster.acquire(name, options ?? {});
   return await locksOf(cluster).acquire(name, options);
 }

@@ -1,6 +1,9 @@
 import type { Cluster } from "../../../cluster.ts";
+import type { ClusterClient } from "../../../client/client.ts";
+import { isClient } from "../../../member/handles/is_client.ts";
 import type { CallOptions } from "../../../../kit/calls.ts";
 import type { HeldLock } from "../../../coordination/leaderships.ts";
+import { ACTION } from "../lock_handle.ts";
 import { locksOf } from "./session_tickets.ts";
 
 /** Options of {@link exclusive} and `acquire`. */
@@ -33,6 +36,7 @@ export interface ExclusiveOptions extends CallOptions {
  * assertEquals(steps, ["a begins", "a ends", "b begins", "b ends"]);
  * ```
  *
+ * @param cluster A member, or a client with the secret.
  * @param name 1 to 512 characters.
  * @param options `signal` ends the waiting, not work that has begun.
  * @returns What `work` returns; rejects with what it throws.
@@ -41,7 +45,7 @@ export interface ExclusiveOptions extends CallOptions {
  * @throws {TypeError} When an argument is wrong.
  */
 export function exclusive<R>(
-  cluster: Cluster,
+  cluster: Cluster | ClusterClient,
   name: string,
   work: (lock: HeldLock) => R,
   options?: CallOptions & { readonly ifAvailable?: false },
@@ -66,16 +70,17 @@ export function exclusive<R>(
  * @throws {ClusterError} As without the option, and `upgradePending` until all members support protocol version 2.
  */
 export function exclusive<R>(
-  cluster: Cluster,
+  cluster: Cluster | ClusterClient,
   name: string,
   work: (lock: HeldLock) => R,
   options: ExclusiveOptions,
 ): Promise<Awaited<R> | undefined>;
 export async function exclusive<R>(
-  cluster: Cluster,
+  cluster: Cluster | ClusterClient,
   name: string,
   work: (lock: HeldLock) => R,
   options: ExclusiveOptions = {},
 ): Promise<Awaited<R> | undefined> {
+  if (isClient(cluster, ACTION)) return await cluster.exclusive(name, work, options);
   return await locksOf(cluster).exclusive(name, work, options);
 }

@@ -1,4 +1,6 @@
 import type { Cluster } from "../../../cluster.ts";
+import type { ClusterClient } from "../../../client/client.ts";
+import { isClient } from "../../../member/handles/is_client.ts";
 import { internalsOf } from "../../../member/internals.ts";
 import { queueClientOf, queuePolicyHandleOf } from "../caller/queue_calls.ts";
 import type { QueueOptions } from "../caller/types.ts";
@@ -27,16 +29,18 @@ import type { Queue, TaskHandler, WorkOptions } from "./types.ts";
  * assertEquals(sent, ["ada@example.com"]);
  * ```
  *
+ * @param cluster A member, or a client with the secret.
  * @param name 1 to 200 characters.
  * @param options The policy. Calls and workers of this member wait until it is in force.
  * @throws {TypeError | RangeError} When an argument is wrong.
  * @throws {ClusterError} `noAgreement` with `gossip()`.
  */
 export function queue<T = unknown, R = unknown>(
-  cluster: Cluster,
+  cluster: Cluster | ClusterClient,
   name: string,
   options?: QueueOptions,
 ): Queue<T, R> {
+  if (isClient(cluster, "use a queue")) return cluster.queue<T, R>(name, options);
   const internals = internalsOf(cluster, "use a queue");
   internals.assertConsensus("use a queue");
   const { running, waiting } = internals;
