@@ -106,6 +106,7 @@ import "../cluster/member/internals_test.ts";
 import "../cluster/member/monitoring/events_test.ts";
 import "../cluster/member/relay/operation_checks_test.ts";
 import "../cluster/member/relay/operation_relay_test.ts";
+import "../cluster/member/relay/request_table_test.ts";
 import "../cluster/member/shutdown/standby_test.ts";
 import "../cluster/member/shutdown/write_back_test.ts";
 import "../cluster/services/bullmq/api/channel_test.ts";

@@ -11,8 +11,8 @@ import type { Declaration, Declarations } from "../store/caller/declarations.ts"
 import type { RequestContext, StoreHost } from "../store/caller/member.ts";
 import type { HostInternals } from "./internals.ts";
 import type { ClientOrder } from "./relay/order.ts";
-import type { ClientRequest, ClientResponse, Served } from "./relay/protocol.ts";
-import type { Repeat, SafeRequest, UnorderedRequest } from "./relay/requests.ts";
+import type { ClientRequest, ClientResponse, Served, ServiceRequest } from "./relay/protocol.ts";
+import type { LateCopy, Repeat, SafeRequest, UnorderedRequest } from "./relay/requests.ts";
 
 /** The client, as a service may use it. `Request` is the type of that service's requests. */
 export interface ServiceClient<Request> extends Omit<Caller, "data"> {
@@ -31,8 +31,11 @@ export interface ServiceClient<Request> extends Omit<Caller, "data"> {
   readonly timeoutMs: number;
   /** The work that `close()` awaits while requests are still served. Afterwards `watchers` end. */
   readonly drains: Set<() => unknown>;
-  /** Sets what `connect()` returns for an endpoint. A client may lack some of its methods. */
-  provide<T>(endpoint: Endpoint<T>, remote: Partial<NoInfer<T>>): void;
+  /** Sets what `connect()` returns for an endpoint. `Lacking` names the methods that only members have. */
+  provide<T, Lacking extends keyof T = never>(
+    endpoint: Endpoint<T>,
+    remote: NoInfer<Omit<T, Lacking>>,
+  ): void;
   /** Opens a session whose state lasts as long as a stream. On each new one, all requests wait for `restore`. */
   openSession(
     restore: (link: ClientLink<Request>) => Promise<void>,
@@ -63,6 +66,12 @@ export interface ClientPolicies<Request> {
 export interface ClientSession<Request> {
   /** @throws {ClusterError} With the causes at all addresses; or what the member threw. */
   request(request: SafeRequest<Request | ClientRequest>, options?: RequestOptions): Promise<Served>;
+  /** As `request`, for `callsOf`. */
+  requestDeclared(
+    request: ServiceRequest,
+    lateCopy: LateCopy,
+    options: RequestOptions,
+  ): Promise<Served>;
   /** As `request`, below protocol level 7. Only there does the caller say whether it may be repeated. */
   requestUnordered(
     request: UnorderedRequest<Request | ClientRequest>,

@@ -16,14 +16,14 @@ import type { MetricTables } from "./monitoring/metrics/metric_tables.ts";
 import type { ProcedureCheck } from "./relay/operation_checks.ts";
 import type { ClientResponse, ServiceRequest } from "./relay/protocol.ts";
 
-/** A feature that is built on partitions. All of its parts run in the member's engine. */
-export interface Service {
+/** A feature that is built on partitions. All of its parts run in the member's engine. `Type` names its clients' requests, unless `handlersOf` checks them. */
+export interface Service<Type extends string = string> {
   /** The endpoints that its handles call, from this thread or from the application's. */
   readonly endpoints: readonly Implementation[];
   /** Registers its responses to peers, before the member contacts any. It should create nothing large. */
   readonly servePeers?: (context: ServiceContext) => void;
   /** Returns its handlers of clients' requests. It is called once for each member. */
-  readonly serveClients: (context: ServiceContext) => ClientHandlers;
+  readonly serveClients: (context: ServiceContext) => ClientHandlers<Type>;
   /** Checks an operation that a client sends to its procedure. Without this, all are refused. */
   readonly checkProcedureCall?: ProcedureCheck;
   /** The formats of the entries that it stores. A backup omits an entry that has none. */
@@ -75,7 +75,9 @@ export function implement<T>(
  * Handlers by the `type` of their requests. Each declares the request that it expects, and must check
  * its fields. A string is the result's value.
  */
-export type ClientHandlers = Readonly<Record<string, ClientHandler["handle"]>>;
+export type ClientHandlers<Type extends string = string> = Readonly<
+  Record<Type, ClientHandler["handle"]>
+>;
 
 interface ClientHandler {
   handle(request: ServiceRequest, stream: Connection): Promise<string | ClientResponse>;

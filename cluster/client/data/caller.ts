@@ -142,7 +142,10 @@ export class ClientCaller implements ServiceClient<never> {
     return this.#endpoints.get(name) as T;
   }
 
-  provide<T>({ name }: Endpoint<T>, remote: Partial<NoInfer<T>>): void {
+  provide<T, Lacking extends keyof T = never>(
+    { name }: Endpoint<T>,
+    remote: NoInfer<Omit<T, Lacking>>,
+  ): void {
     this.#endpoints.set(name, remote);
   }
 

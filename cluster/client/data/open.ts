@@ -5,7 +5,7 @@
  * @module
  */
 import type { HostInternals } from "../../member/internals.ts";
-import { STORES } from "../../store/caller/endpoint.ts";
+import { STORES, type Stores } from "../../store/caller/endpoint.ts";
 import { compatibleStore } from "../compat/handles.ts";
 import { clientStoreOf } from "../../store/store.ts";
 import type { ClusterClient } from "../client.ts";
@@ -40,7 +40,7 @@ export async function openData(
     caller.close();
     throw error;
   }
-  caller.provide(STORES, new ClientStores(caller));
+  caller.provide<Stores, "entries">(STORES, new ClientStores(caller));
   return {
     ...openServices(caller),
     internals: host,

@@ -122,6 +122,11 @@ export class Reconnector {
     this.#leave(link);
   }
 
+  /** Keeps the client from moving back to a member that lacks its objects. */
+  demote(link: Link): void {
+    this.#spreader.demote(link);
+  }
+
   /** Gives a link no more calls. Its address is dialled again, as a load balancer may choose another member. */
   retire(link: Link): void {
     link.retire();

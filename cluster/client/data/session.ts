@@ -21,8 +21,10 @@ import type { Link } from "./link.ts";
 import { Reconnector, type ReconnectorOptions } from "./reconnector.ts";
 import {
   hasRule,
+  type LateCopy,
   type Repeat,
   repeatOf,
+  REPEATS,
   type SafeRequest,
   type UnorderedRequest,
 } from "../../member/relay/requests.ts";
@@ -109,6 +111,14 @@ export class Session<Request extends ServiceRequest = never> implements ClientSe
     return this.#send(request, options.isSentOnce ? undefined : repeatOf(request), options);
   }
 
+  requestDeclared(
+    request: ServiceRequest,
+    lateCopy: LateCopy,
+    options: RequestOptions,
+  ): Promise<Served> {
+    return this.#send(request, REPEATS[lateCopy], options);
+  }
+
   requestUnordered(
     request: UnorderedRequest<Request | ClientRequest>,
     options: UnorderedOptions,
@@ -184,7 +194,8 @@ export class Session<Request extends ServiceRequest = never> implements ClientSe
           const why = response.type === "refused" ? response.why : "closing";
           if (response.type === "refused") mayHaveRun = mayHaveRunBefore;
           failures.set(addr, failureOf(refusalOf(why)));
-          if (why !== "noObjects") reconnector.retire(link);
+          if (why === "noObjects") reconnector.demote(link);
+          else reconnector.retire(link);
         } else if (response !== undefined) {
           if (response.type !== "threw") {
             options.served?.(link);

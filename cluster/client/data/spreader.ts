@@ -55,6 +55,10 @@ export class Spreader {
     if (!this.#isSearching) void detached(() => this.#search());
   }
 
+  demote({ roster }: Link): void {
+    if (roster !== undefined) this.#ranks.set(roster.self, -1);
+  }
+
   /** The first member was a random choice already, so it swaps ranks with the highest. */
   #rankFirst(roster: Roster): void {
     const best = this.#bestOf(roster), rank = this.#rankOf(best);

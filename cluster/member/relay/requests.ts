@@ -1,7 +1,7 @@
 /**
  * The requests that a client may send. Any of them can reach its member late, after the client has
  * sent it elsewhere or given it up. So a request must be listed here as harmless, or carry an order:
- * the type checker refuses any other.
+ * the type checker refuses any other. One that a `request_table.ts` declares needs no entry.
  *
  * @module
  */
@@ -78,6 +78,23 @@ export type SafeRequest<Request = ClientRequest> =
 
 /** Why a request may be sent again after it may have been executed. `undefined`: it may not. */
 export type Repeat = "read" | "deduplicated" | "atLeastOnce" | undefined;
+
+/**
+ * What becomes of a copy that arrives after its client has given it up or sent it elsewhere.
+ *
+ * - `harmless`: it changes nothing, so the client repeats it freely.
+ * - `ordered`: it takes effect at the member that gets it. The client sends it once, and that member
+ *   refuses it if a later call is there already.
+ * - `forwarded`: it takes effect elsewhere. The client repeats it, so the handler must pass on its
+ *   order to a receiver that refuses late copies and remembers results.
+ */
+export type LateCopy = "harmless" | "ordered" | "forwarded";
+
+export const REPEATS: Readonly<Record<LateCopy, Repeat>> = {
+  harmless: "read",
+  ordered: undefined,
+  forwarded: "deduplicated",
+};
 
 /** Whether a rule applies to a request. */
 export function hasRule(request: ServiceRequest, rule: keyof Rules): boolean {

@@ -11,7 +11,7 @@ import { clearBullmqQueue } from "./operator.ts";
 import type { BullmqClientRequest } from "./protocol.ts";
 
 /** The backend of BullMQ. */
-export const bullmq: Service = {
+export const bullmq: Service<BullmqClientRequest["type"]> = {
   endpoints: [implement(BULLMQ_CALLS, (context) => ({
     send: async (partition, request) => await serviceOf(context).send(partition, request, false),
   }))],

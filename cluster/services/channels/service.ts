@@ -5,7 +5,7 @@ import { ChannelRelay } from "./engine/relay.ts";
 import type { ChannelClientRequest } from "./protocol.ts";
 
 /** Publish and subscribe. It stores nothing, and serves peers only once this member uses a channel. */
-export const channels: Service = {
+export const channels: Service<ChannelClientRequest["type"]> = {
   endpoints: [implement(CHANNELS, (context) => new Broker(context))],
   serveClients(context) {
     const relay = new ChannelRelay(context);

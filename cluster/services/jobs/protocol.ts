@@ -1,10 +1,13 @@
-import type { ServiceRequest } from "../../member/relay/protocol.ts";
-import type { LeaseRequest } from "./messages.ts";
+import { type RequestType, requestType } from "../../member/relay/request_table.ts";
+import type { LeaseRequest, LeaseResponse } from "./messages.ts";
 
-/** A client's request. The result is the JSON of a `LeaseResponse`. */
-export interface LockRequest extends ServiceRequest {
-  readonly type: "lock";
+interface LockFields {
   readonly request: LeaseRequest;
   /** The member looks for the leader for this long. */
   readonly timeoutMs: number;
 }
+
+/** The requests of clients. */
+export const LOCK_REQUESTS: { readonly lock: RequestType<LockFields, LeaseResponse> } = {
+  lock: /* @__PURE__ */ requestType("forwarded"),
+};

@@ -1,3 +1,4 @@
+import { handlersOf } from "../../member/relay/request_table.ts";
 import { implement, type Service } from "../../member/service.ts";
 import { JOB_CALLS, JobEndpoint } from "./engine/endpoint.ts";
 import { jobServiceOf } from "./engine/job_service.ts";
@@ -6,7 +7,7 @@ import { jobInventory } from "./inventory.ts";
 import { JOB_KEYS } from "./stored_format.ts";
 import { jobMetrics } from "./metrics.ts";
 import { runJob } from "./operator.ts";
-import type { LockRequest } from "./protocol.ts";
+import { LOCK_REQUESTS } from "./protocol.ts";
 import { relayLock } from "./relay.ts";
 
 /** Scheduled jobs, locks and singletons. */
@@ -15,10 +16,10 @@ export const jobs: Service = {
   servePeers(context) {
     context.rpc.respond(JOBS, async (request) => await jobServiceOf(context).handle(request));
   },
-  serveClients: ({ host }) => ({
-    lock: async ({ request, timeoutMs, order }: LockRequest) =>
-      JSON.stringify(await relayLock(host, request, timeoutMs, order)),
-  }),
+  serveClients: ({ host }) =>
+    handlersOf(LOCK_REQUESTS, {
+      lock: ({ request, timeoutMs }, order) => relayLock(host, request, timeoutMs, order),
+    }),
   storedFormats: [JOB_KEYS],
   inventory: jobInventory,
   metrics: jobMetrics,

@@ -10,7 +10,7 @@ import { clearKind, listObjects } from "./operator.ts";
 import type { ObjectRequest } from "./protocol.ts";
 
 /** The engine's part of objects. Owners and gateways run on the application side, where `objects()` loads them. */
-export const objects: Service = {
+export const objects: Service<ObjectRequest["type"]> = {
   endpoints: [
     implement(OBJECT_DATA, (context) => new ObjectData(context)),
     implement(OBJECT_HANDOFFS, objectHandoffsOf),

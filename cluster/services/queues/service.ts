@@ -13,12 +13,17 @@ import { memberWorkers } from "./engine/workers.ts";
 import { queueInventory } from "./inventory.ts";
 import { queueMetrics } from "./metrics.ts";
 import { clearQueue, executeOnQueue, pauseQueue } from "./operator.ts";
-import type { QueueCallRequest, QueueRequest, WorkerRequest } from "./protocol.ts";
+import type {
+  QueueCallRequest,
+  QueueClientRequest,
+  QueueRequest,
+  WorkerRequest,
+} from "./protocol.ts";
 import { callQueue, queueSubjectOf } from "./relay.ts";
 import { WORKERS } from "./worker/endpoint.ts";
 
 /** Queues of tasks, and their workers. */
-export const queues: Service = {
+export const queues: Service<QueueClientRequest["type"]> = {
   endpoints: [
     implement(QUEUES, (context) => new QueueEndpoint(context)),
     implement(WORKERS, (context) => detached(() => memberWorkers(context))),

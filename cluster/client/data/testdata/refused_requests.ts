@@ -1,18 +1,20 @@
 /** This file passes the type checker only if that refuses each marked line. */
 import type { ChannelClientRequest } from "../../../services/channels/protocol.ts";
-import type { LockRequest } from "../../../services/jobs/protocol.ts";
+import type { Endpoint } from "../../../coordination/engine.ts";
+import type { ServiceClient } from "../../../member/client_service.ts";
+import { callsOf, handlersOf, requestType } from "../../../member/relay/request_table.ts";
+import type { Service } from "../../../member/service.ts";
 import type { ObjectRequest } from "../../../services/objects/protocol.ts";
 import type { QueueClientRequest } from "../../../services/queues/protocol.ts";
 import type { BullmqClientRequest } from "../../../services/bullmq/protocol.ts";
 import type { Link } from "../link.ts";
 import type { Session } from "../session.ts";
 
-declare const session: Session<BullmqClientRequest | ChannelClientRequest | LockRequest | ObjectRequest | QueueClientRequest>;
+declare const session: Session<BullmqClientRequest | ChannelClientRequest | ObjectRequest | QueueClientRequest>;
 declare const link: Link;
 const order = ["client", 1] as const;
 
 const changes = {
-  lock: { type: "lock", request: { type: "release", name: "l", session: 1, id: 1 }, timeoutMs: 1 },
   pause: { type: "queue", queue: "q", call: { method: "pause" } },
   queuePolicy: { type: "queue", queue: "q", call: { method: "configure", policy: {} } },
   storePolicy: { type: "storePolicy", store: "s", policy: {}, ifAbsent: false },
@@ -24,8 +26,6 @@ const changes = {
 for (const change of Object.values(changes)) session.request({ ...change, order });
 session.request({ type: "queue", queue: "q", call: { method: "isPaused" } });
 
-// @ts-expect-error: it has no order
-session.request(changes.lock);
 // @ts-expect-error: it has no order
 session.request(changes.pause);
 // @ts-expect-error: it has no order
@@ -52,3 +52,23 @@ session.request({
 session.request({ ...changes.call, order }, { repeat: "read" });
 // @ts-expect-error: only the requests for members below level 7 go without an order
 session.requestUnordered(changes.pause, { repeat: "deduplicated" });
+
+declare const client: ServiceClient<never>;
+declare const endpoint: Endpoint<{ add(by: number): number }>;
+const table = { add: requestType<{ by: number }, number>("ordered") };
+const calls = callsOf(table, client.session, client.order);
+
+handlersOf(table, { add: ({ by }) => by });
+(await calls.add({ by: 1 })).toFixed();
+// @ts-expect-error: a handler is missing
+handlersOf(table, {});
+// @ts-expect-error: a handler is misspelt
+handlersOf(table, { ad: () => 1 });
+// @ts-expect-error: its result has another type
+handlersOf(table, { add: () => "1" });
+// @ts-expect-error: a field is missing
+calls.add({});
+// @ts-expect-error: a method is missing
+client.provide(endpoint, {});
+// @ts-expect-error: a handler is misspelt
+export const service: Service<"add"> = { endpoints: [], serveClients: () => ({ ad: () => Promise.resolve("") }) };
