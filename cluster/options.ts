@@ -88,6 +88,11 @@ export interface ClusterOptions extends MemberOptions {
    */
   readonly maxDataBytes?: number;
   /**
+   * How many runs of `once` jobs this member keeps in progress for the partitions that it leads. The others wait, and
+   * the longest overdue starts first. A run stops counting after ten minutes. From 1, or `Infinity`. @default {256}
+   */
+  readonly jobConcurrency?: number;
+  /**
    * The highest protocol version that this member announces: 1 to 4. The cluster stays at or
    * below that level, so that an upgrade can be rolled back. A cluster that is already at a higher
    * level refuses the member with `otherSettings`.
@@ -145,6 +150,7 @@ export const MEMBER_OPTIONS: { readonly [Option in keyof Required<ClusterOptions
   rebalanceDelayMs: true,
   probationMs: true,
   maxDataBytes: true,
+  jobConcurrency: true,
   maxProtocol: true,
   drainTimeoutMs: true,
   hooks: true,
@@ -280,6 +286,9 @@ export function resolveOptions(options: ClusterOptions): ResolvedOptions {
     maxDataBytes: options.maxDataBytes === undefined
       ? undefined
       : integer("maxDataBytes", options.maxDataBytes, 65_536, Number.MAX_SAFE_INTEGER),
+    jobConcurrency: options.jobConcurrency === Infinity
+      ? Infinity
+      : integer("jobConcurrency", options.jobConcurrency ?? 256, 1, Number.MAX_SAFE_INTEGER),
     rebalanceDelayMs: integer("rebalanceDelayMs", rebalanceDelayMs, 0, 3_600_000),
     probationMs: integer("probationMs", probationMs, 0, 86_400_000),
     maxProtocol: integer("maxProtocol", options.maxProtocol ?? MAX_PROTOCOL, 1, MAX_PROTOCOL),

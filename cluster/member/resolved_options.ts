@@ -40,6 +40,7 @@ export interface ResolvedOptions {
   readonly rebalanceDelayMs: number;
   readonly probationMs: number;
   readonly maxDataBytes: number | undefined;
+  readonly jobConcurrency: number;
   readonly maxProtocol: number;
   readonly drainTimeoutMs: number;
   readonly isDrainTimeoutExplicit: boolean;

@@ -52,7 +52,7 @@ export interface Service<Type extends string = string> {
 
 /** The running member, as a service may use it. */
 export type ServiceContext = StoreContext & Engine & {
-  readonly options: { readonly clusterName: string };
+  readonly options: { readonly clusterName: string; readonly jobConcurrency: number };
   /** Lets the engine make the calls of a handle, on behalf of a client or an operator. */
   readonly host: StoreHost<ServiceContext>;
 };

@@ -55,6 +55,7 @@ export function isStored({ partitions, restore }: State, partition: number): boo
 
 /** A member with access to the data of the partitions that it leads. */
 export interface DataContext extends MemberContext {
+  readonly options: { readonly jobConcurrency: number };
   /** A name that nothing else in the cluster has. */
   uniqueName(): string;
   readonly data: {

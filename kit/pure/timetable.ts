@@ -14,6 +14,15 @@ export class Timetable {
     return this.#heap.first?.dueMs ?? Infinity;
   }
 
+  get size(): number {
+    return this.#entries.size;
+  }
+
+  /** The name that is due first. */
+  get first(): string | undefined {
+    return this.#heap.first?.name;
+  }
+
   get(name: string): number | undefined {
     return this.#entries.get(name)?.dueMs;
   }

@@ -5,7 +5,7 @@
  * @module
  */
 import type { ServiceContext } from "../../member/service.ts";
-import type { JobProgress } from "./core/runs.ts";
+import type { JobProgress } from "./core/stats.ts";
 import { jobMetricsOf } from "./engine/job_metrics.ts";
 import { NamedCounters } from "../../../kit/pure/named_counters.ts";
 import type { Sample } from "../../../metrics/_pulled.ts";

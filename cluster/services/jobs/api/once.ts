@@ -5,7 +5,7 @@ import { assertInteger, misuse } from "../../../../kit/pure/options.ts";
 import { declare, requestLeaderOf } from "./access.ts";
 import { cronProblem, normalizeCron, zoneProblem } from "../core/cron_syntax.ts";
 import type { Plan } from "../core/declarations.ts";
-import type { JobStats } from "../core/runs.ts";
+import type { JobStats } from "../core/stats.ts";
 import type { RunGrant } from "../core/grant.ts";
 import { scheduleOf } from "../engine/cron.ts";
 import type { Work } from "../engine/runner.ts";

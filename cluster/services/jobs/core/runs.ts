@@ -4,35 +4,8 @@ import { Timetable } from "../../../../kit/pure/timetable.ts";
 import { type History, MAX_RUNS, runOf } from "./history.ts";
 import { type Assignment, isSameSchedule, type Plan } from "./declarations.ts";
 import { dueTimesBetween, type Schedule } from "./schedule.ts";
+import type { JobProgress, JobStats } from "./stats.ts";
 import { type Effect, type Replied, type RunGrant, type Saved, savedWithPrefix } from "./grant.ts";
-
-/** The outcomes of the runs of a job, in the whole cluster, since it was first declared. Each planned run is counted once. Frozen. */
-export interface JobStats {
-  /** The job returned. */
-  readonly done: number;
-  /** The job threw, or exceeded `timeoutMs`. */
-  readonly failed: number;
-  /** Its member died or was partitioned before the end was stored, and there is no `retry`. The job may have done all, some or none of its work. */
-  readonly lost: number;
-  /**
-   * It was due during an outage, and was not made up for. Estimated beyond 1,000 consecutive runs.
-   */
-  readonly missed: number;
-  /** The previous run was still running. */
-  readonly skipped: number;
-  /** It is running, or waits for its next attempt: 0 or 1. */
-  readonly running: number;
-}
-
-/** What the metrics show of a job. */
-export interface JobProgress {
-  readonly name: string;
-  readonly stats: JobStats;
-  /** When a run last returned, in wall time; 0 if none has. */
-  readonly doneMs: number;
-  /** For how long a run has been due without starting, as when the previous one hangs. */
-  readonly overdueMs: number;
-}
 
 /** The last declaration of a job was withdrawn. A member also does that when it shuts down, so it counts only if the member stays. */
 interface Disposal {
@@ -51,7 +24,7 @@ export interface JobRecord extends History {
   handledMs: number;
   token: number;
   grant?: RunGrant | undefined;
-  /** A run that must be granted again. */
+  /** A run that must be granted again, or that waits for a place. */
   again?: Pick<RunGrant, "dueMs" | "attempt"> | undefined;
   disposal?: Disposal | undefined;
   /** When a run last returned. */
@@ -63,6 +36,7 @@ export type RunsInput =
   | { readonly type: "begin" }
   | { readonly type: "assigned"; readonly jobs: ReadonlyMap<string, Assignment> }
   | { readonly type: "time" }
+  | { readonly type: "place" }
   | { readonly type: "run"; readonly name: string; readonly by: string }
   | Replied<RunGrant>;
 
@@ -77,12 +51,16 @@ export interface RunsOptions {
   readonly scheduleOf: (plan: Plan) => Schedule;
   /** Whether a session has reported to this leader, is alive and is not shutting down. */
   readonly isStaying: (session: number) => boolean;
+  /** Whether a due run may start. Otherwise it waits for a `place` input. */
+  readonly hasPlace: () => boolean;
   readonly memberNameOf: (session: number) => string | undefined;
 }
 
 export const PREFIX = "job ";
 /** A disposal that precedes the end of its member by less than this is part of a restart. */
 const SHUTDOWN_WINDOW_MS = 60_000;
+/** A longer run may hang, or wait for another job, so it frees its place. */
+const MAX_PLACE_MS = 600_000;
 const NO_RUNS = /* @__PURE__ */ Object.freeze({
   done: 0,
   failed: 0,
@@ -103,6 +81,10 @@ export class Runs {
   readonly #records: Map<string, JobRecord>;
   /** The next due time of each idle job. */
   readonly #nextMs = new Timetable();
+  /** The due time of each run that waits for a place. */
+  readonly #waitingMs = new Timetable();
+  /** The time at which each run in progress frees its place. */
+  readonly #placesMs = new Timetable();
   /** The time at which each disposal can become final. */
   readonly #finalMs = new Timetable();
   /** The jobs whose disposal becomes final if its session turns out to be staying, by that session. */
@@ -115,7 +97,8 @@ export class Runs {
   constructor(saved: Saved, options: RunsOptions) {
     this.#options = options;
     this.#records = savedWithPrefix<JobRecord>(saved, PREFIX);
-    for (const [name, { token, disposal }] of this.#records) {
+    for (const [name, { token, disposal, grant, issued }] of this.#records) {
+      if (grant) this.#placesMs.set(name, (issued?.atMs ?? grant.dueMs) + MAX_PLACE_MS);
       this.#lastToken = Math.max(this.#lastToken, token);
       if (disposal?.isFinal || disposal === undefined) continue;
       this.#finalMs.set(name, disposal.atMs + SHUTDOWN_WINDOW_MS);
@@ -123,7 +106,17 @@ export class Runs {
   }
 
   get deadline(): number {
-    return Math.min(this.#nextMs.deadline, this.#finalMs.deadline);
+    return Math.min(this.#nextMs.deadline, this.#finalMs.deadline, this.#placesMs.deadline);
+  }
+
+  /** The runs that take a place. */
+  get running(): number {
+    return this.#placesMs.size;
+  }
+
+  /** The due time of the first run that waits for a place, or `Infinity`. */
+  get waitingSinceMs(): number {
+    return this.#waitingMs.deadline;
   }
 
   /** Whether a job has a stored record. */
@@ -199,9 +192,15 @@ export class Runs {
         break;
       case "time":
         if (now < this.deadline) break;
+        this.#placesMs.takeDue(now);
         for (const { name, dueMs } of this.#nextMs.takeDue(now)) this.#schedule(name, now, dueMs);
         this.#settleDisposals(now);
         break;
+      case "place": {
+        const name = this.#waitingMs.first!;
+        this.#issue(name, this.#records.get(name)!.again!, now);
+        break;
+      }
       case "run":
         this.#runNow(input.name, input.by, now);
         break;
@@ -215,7 +214,7 @@ export class Runs {
     if (this.manualRun(name, by) !== "running") return;
     this.#schedule(name, now);
     const record = this.#records.get(name)!;
-    if (record.grant !== undefined) return;
+    if ((record.grant ?? record.again) !== undefined) return;
     // `due` names a run, so it differs from the last manual one, and from planned ones, which are whole seconds.
     let dueMs = Math.max(now, (record.manual?.dueMs ?? 0) + 1);
     if (dueMs % 1_000 === 0) dueMs++;
@@ -226,6 +225,7 @@ export class Runs {
 
   #dispose(name: string, session: number, now: number): void {
     this.#nextMs.delete(name);
+    this.#waitingMs.delete(name);
     if (!this.#options.isStaying(session)) return;
     const record = this.#records.get(name)!;
     record.disposal = { session, atMs: now, token: record.token };
@@ -297,21 +297,32 @@ export class Runs {
     const record = this.#records.get(name)!;
     this.#nextMs.delete(name);
     if (record.grant !== undefined || !this.#assigned.has(name)) return;
-    if (record.again !== undefined) return this.#issue(name, record.again, now);
+    if (record.again !== undefined) return this.#start(name, record.again, now);
     const { graceMs } = this.#options;
     const next = this.#scheduleOf(name);
     const nextMs = knownMs ?? next(record.handledMs);
     if (nextMs > now) return this.#nextMs.set(name, nextMs);
     if (now - nextMs <= graceMs()) {
       record.handledMs = nextMs;
-      return this.#issue(name, { dueMs: nextMs, attempt: 1 }, now);
+      return this.#start(name, { dueMs: nextMs, attempt: 1 }, now);
     }
     const { count, latestMs } = dueTimesBetween(next, record.handledMs, now);
     const runs = record.plan.missed === "latest" || now - latestMs <= graceMs();
     record.handledMs = latestMs;
     this.#count(name, "missed", runs ? count - 1 : count);
-    if (runs) this.#issue(name, { dueMs: latestMs, attempt: 1 }, now);
+    if (runs) this.#start(name, { dueMs: latestMs, attempt: 1 }, now);
     else this.#schedule(name, now);
+  }
+
+  /** A waiting run is stored, but not granted, so no crash loses it and no delay makes it a missed one. */
+  #start(name: string, run: NonNullable<JobRecord["again"]>, now: number): void {
+    if (this.#waitingMs.get(name) !== undefined) return;
+    if (this.#options.hasPlace()) return this.#issue(name, run, now);
+    this.#waitingMs.set(name, run.dueMs);
+    const record = this.#records.get(name)!;
+    if (record.again === run) return;
+    record.again = run;
+    this.#save(name);
   }
 
   #issue(name: string, run: NonNullable<JobRecord["again"]>, now: number): void {
@@ -323,6 +334,8 @@ export class Runs {
     assert(record.grant === undefined, "a job has one run at a time");
     assert(this.#nextMs.get(name) === undefined, "a running job is not scheduled");
     assert(!(token < epoch), "a run's token is at least its leader epoch");
+    this.#waitingMs.delete(name);
+    this.#placesMs.set(name, now + MAX_PLACE_MS);
     record.again = undefined;
     record.grant = { kind: "job", name, session, epoch, token, ...run };
     record.issued = { token, member: this.#options.memberNameOf(session), atMs: now };
@@ -339,6 +352,7 @@ export class Runs {
     }
     if (outcome === "busy") return this.#offer(grant);
     record.grant = undefined;
+    this.#placesMs.delete(name);
     if (outcome === "done") record.doneMs = now - agoMs;
     if (outcome !== "declined") {
       const run = { ...runOf(record, grant), outcome, durationMs: reply.tookMs, error };

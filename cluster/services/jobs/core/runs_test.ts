@@ -12,6 +12,7 @@ function runsOf(saved = []) {
     epoch: 1,
     graceMs: () => 5_000,
     memberNameOf: () => "a",
+    hasPlace: () => env.hasPlace ?? true,
     isStaying: () => ++env.checks && env.isStaying,
     scheduleOf(plan) {
       env.parsed.push(plan);

@@ -5,6 +5,7 @@ import { assertRefused, clusterOf, MIB, range, usageOf } from "../../../store/_h
 import { groupOf, namespaceOf } from "../../../store/core/keys.ts";
 import { runtimeOf } from "../../../store/wal/_harness.ts";
 import { coordinator, elect, once } from "../mod.ts";
+import { RunQueue } from "./run_queue.ts";
 import { Scheduler } from "./scheduler.ts";
 import { StateStore } from "./state_store.ts";
 
@@ -76,6 +77,7 @@ describe("jobs and locks at their limits", () => {
       context: runtimeOf(a),
       saved: new Map([["job j", { plan, grant, handledMs: 0, counts: {} }]]),
       store: { committed: () => true },
+      queue: new RunQueue(1, () => {}),
       sessions: { send: () => ({ outcome: "done" }) },
       signal: stop.signal,
       halted: (error) => halted.resolve(error, stop.abort()),

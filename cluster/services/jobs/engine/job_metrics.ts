@@ -7,7 +7,7 @@
 import type { MemberContext } from "../../../coordination/member_context.ts";
 import type { Clock } from "../../../../kit/clock.ts";
 import { Durations, roundBoundsMs } from "../../../../kit/pure/durations.ts";
-import type { JobProgress } from "../core/runs.ts";
+import type { JobProgress } from "../core/stats.ts";
 import type { ComponentKey } from "../../../coordination/components.ts";
 
 const JOB_METRICS: ComponentKey<JobMetrics> = { name: "job metrics" };

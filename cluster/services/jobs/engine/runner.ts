@@ -15,6 +15,7 @@ import {
 } from "../core/grant.ts";
 import { type Grants, type HeldGrant, KIND_LABELS } from "./grants.ts";
 import type { RetiredGrants } from "./retired_grants.ts";
+import { SingletonStarts } from "./singleton_starts.ts";
 
 /** The code of a job or singleton. */
 export interface Work {
@@ -59,6 +60,7 @@ export class Runner {
   readonly #context: MemberContext;
   readonly #grants: Grants;
   readonly #retired: RetiredGrants;
+  readonly #starts: SingletonStarts;
   readonly #works = new Map<string, Work & { readonly declaration: Declaration }>();
   readonly #executions = new Map<string, Execution>();
   readonly #cancelTimeouts = new Set<() => void>();
@@ -67,6 +69,7 @@ export class Runner {
     this.#context = context;
     this.#grants = grants;
     this.#retired = retired;
+    this.#starts = new SingletonStarts(context.clock);
   }
 
   /** Whether a job or singleton is running. */
@@ -200,6 +203,8 @@ export class Runner {
     await undefined; // the grant is recorded before its code can dispose of it
     const { kind, name } = grant;
     const { signal } = hold.held;
+    const turn = kind === "duty" ? this.#starts.wait(signal) : undefined;
+    if (turn !== undefined) await turn;
     const work = this.#works.get(keyOf(grant));
     if (work === undefined || signal.aborted || !this.#grants.holdsLease(grant.session)) {
       return "declined";

@@ -10,12 +10,13 @@ import { ClientSequences } from "../core/client_sequences.ts";
 import type { Assignments } from "../core/declarations.ts";
 import { Singletons } from "../core/singletons.ts";
 import { keyOf, Locks, type LocksInput, type TicketId } from "../core/locks.ts";
-import { Runs, type RunsOptions } from "../core/runs.ts";
+import { Runs, type RunsInput, type RunsOptions } from "../core/runs.ts";
 import { MAX_LEASED_TICKETS } from "../core/ticket_leases.ts";
 import type { AnyGrant, Effect, Reply, Saved } from "../core/grant.ts";
 import { scheduleOf } from "./cron.ts";
 import { heldLocksOf } from "./held_locks.ts";
 import { jobMetricsOf } from "./job_metrics.ts";
+import type { RunQueue, RunSource } from "./run_queue.ts";
 import type { StateStore } from "./state_store.ts";
 import type { SessionRpc } from "./session_rpc.ts";
 import {
@@ -30,6 +31,7 @@ export interface SchedulerOptions extends Pick<RunsOptions, "isStaying"> {
   readonly context: DataContext;
   readonly sessions: SessionRpc;
   readonly store: StateStore;
+  readonly queue: RunQueue;
   readonly saved: Saved;
   readonly partition: number;
   readonly epoch: number;
@@ -51,7 +53,7 @@ const DECLINED_PAUSE_MS = 20;
 const ERROR_NOT_STORED = "…";
 
 /** Drives the cores of one partition, for one leadership. */
-export class Scheduler {
+export class Scheduler implements RunSource {
   readonly #options: SchedulerOptions;
   readonly #locks: Locks;
   readonly #singletons: Singletons;
@@ -69,7 +71,8 @@ export class Scheduler {
   #deferred: Assignments | undefined;
 
   constructor(options: SchedulerOptions) {
-    const { context: { clock, local }, saved, epoch, signal, isStaying } = this.#options = options;
+    const { context: { clock, local }, saved, epoch, signal, isStaying, queue } = this.#options =
+      options;
     this.#startedMs = clock.now();
     // With etcd or PostgreSQL, a member can keep its lease while no other member reaches it.
     const canAskHolders = backendOf(options.context.coordination)!.servers === undefined;
@@ -77,11 +80,15 @@ export class Scheduler {
     this.#singletons = new Singletons(saved, epoch, local.session);
     const memberNameOf = (number: number) => memberWithSession(options.context.state, number)?.name;
     const graceMs = () => local.failoverMs;
-    this.#runs = new Runs(saved, { epoch, graceMs, scheduleOf, isStaying, memberNameOf });
+    const hasPlace = () => queue.isClear;
+    this.#runs = new Runs(saved, { epoch, graceMs, scheduleOf, isStaying, hasPlace, memberNameOf });
     this.#claims = new Claims(saved, clock.now());
     this.#clients = new ClientSequences(saved, clock.now());
     this.#timer = new DeadlineTimer({ clock, expired: () => this.#tick(), fired: () => {} });
+    queue.sources.add(this);
     signal.addEventListener("abort", () => {
+      queue.sources.delete(this);
+      queue.update();
       this.#timer.cancel();
       for (const wake of this.#polls.values()) wake();
     });
@@ -106,6 +113,19 @@ export class Scheduler {
     return this.#locks.clientTickets;
   }
 
+  get running(): number {
+    return this.#runs.running;
+  }
+
+  get waitingSinceMs(): number {
+    return this.#runs.waitingSinceMs;
+  }
+
+  startNext(): void {
+    this.#stepRuns({ type: "place" });
+    this.#arm();
+  }
+
   /** Applies new assignments. */
   assign(assignments: Assignments): void {
     const { store, warn } = this.#options;
@@ -118,7 +138,7 @@ export class Scheduler {
     }
     this.#deferred = jobs.size < assignments.jobs.size ? assignments : undefined;
     this.#perform(() => this.#singletons.step({ type: "assigned", sessions: singletons }));
-    this.#perform(() => this.#runs.step({ type: "assigned", jobs }, this.#wallMs));
+    this.#stepRuns({ type: "assigned", jobs });
     this.#arm();
   }
 
@@ -138,7 +158,7 @@ export class Scheduler {
       case "stats":
         return this.#runs.stats(request.name);
       case "run": {
-        this.#perform(() => this.#runs.step(request, this.#wallMs));
+        this.#stepRuns(request);
         const outcome = this.#runs.manualRun(request.name, request.by);
         // Members declare their jobs to each new leader.
         const mayBeDeclared = context.clock.now() - this.#startedMs < context.local.leaseMs;
@@ -245,13 +265,18 @@ export class Scheduler {
     this.#perform(() => this.#locks.step(input, this.#options.context.clock.now()));
   }
 
+  #stepRuns(input: RunsInput): void {
+    this.#perform(() => this.#runs.step(input, this.#wallMs));
+    this.#options.queue.update();
+  }
+
   get #wallMs(): number {
     return Math.floor(this.#options.context.wallMs());
   }
 
   #tick(): void {
     if (this.#deferred && !this.#options.store.isFull) this.assign(this.#deferred);
-    this.#perform(() => this.#runs.step({ type: "time" }, this.#wallMs));
+    this.#stepRuns({ type: "time" });
     this.#stepLocks({ type: "time", isFull: this.#options.store.isFull });
     this.#perform(() => this.#claims.step({ type: "time" }, this.#options.context.clock.now()));
     this.#perform(() => this.#clients.expire(this.#options.context.clock.now()));
@@ -322,7 +347,7 @@ export class Scheduler {
     }
     const cut = reply.error !== undefined && this.#options.store.isFull &&
       { error: ERROR_NOT_STORED };
-    this.#perform(() => this.#runs.step({ ...input, ...cut, grant }, this.#wallMs));
+    this.#stepRuns({ ...input, ...cut, grant });
     this.#arm();
   }
 }

@@ -7,6 +7,7 @@ import { abortable } from "@std/async";
 import { Scheduler, type SchedulerOptions } from "./scheduler.ts";
 import { assign, type Declaration } from "../core/declarations.ts";
 import { scheduleOf } from "./cron.ts";
+import { RunQueue } from "./run_queue.ts";
 import { StateStore } from "./state_store.ts";
 import { backoffMs, type PartitionRequest, type SessionUpdate } from "../messages.ts";
 import type { Timeouts } from "../../../../kit/scheduling/timeouts.ts";
@@ -42,9 +43,11 @@ interface LedPartition {
 export class Schedulers {
   readonly #options: SchedulersOptions;
   readonly #led = new Map<number, LedPartition>();
+  readonly #queue: RunQueue;
 
   constructor(options: SchedulersOptions) {
     this.#options = options;
+    this.#queue = new RunQueue(options.context.options.jobConcurrency, options.context.defer);
     options.context.leaderships.add((partition, held) => this.#lead(partition, held));
     options.context.leaderships.add(
       (partition, held) => this.#windDown(partition, held),
@@ -189,7 +192,7 @@ export class Schedulers {
       warn("jobs and locks restart from their stored state", { name: `${partition}`, error });
       end();
     };
-    const options = { ...this.#options, partition, epoch: held.token };
+    const options = { ...this.#options, queue: this.#queue, partition, epoch: held.token };
     const store = led.store = new StateStore({ ...options, failed });
     const isStaying = (number: number) =>
       led.declared.has(number) &&

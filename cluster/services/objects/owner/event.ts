@@ -51,6 +51,8 @@ export interface ObjectEvent extends Chain {
   readonly lane?: Lane | undefined;
   /** Whether it is the end of a socket, which waits only behind the other events of its lane. */
   readonly isClose?: boolean;
+  /** Whether only this owner can run it, so that a move does not refuse it. */
+  readonly isLocal?: boolean;
   /** The approximate size of a gateway's request. Other events have none. */
   readonly bytes?: number;
   /** Calls the handler. */

@@ -28,6 +28,8 @@ export class Lanes {
   readonly #history = new HistorySize();
   #turn = 0;
   size: number = 0;
+  /** The closes in the member's `CloseQueue`. A client that returns must not overtake its old socket. */
+  waitingCloses: number = 0;
 
   sizeOf(lane: Lane): number {
     return this.#waiting[lane]?.size ?? 0;
@@ -94,6 +96,6 @@ export class Lanes {
       this.#runningOpens.delete(event);
     }
     const limit = Math.min(MAX_RUNNING_OPENS, this.#history.countIn(PAUSE_BYTES));
-    return !hasMuchUnsent && this.#runningOpens.size < limit;
+    return !hasMuchUnsent && this.waitingCloses === 0 && this.#runningOpens.size < limit;
   }
 }

@@ -182,11 +182,13 @@ export class OwnedPartition implements AttachmentHost, PartitionScope {
       for (const slot of this.#slots.values()) {
         slot.refuse(
           "moving",
-          ({ event }) => !event.isNested || event.chainStartMs! < this.#minChainStartMs,
+          ({ event }) =>
+            !event.isLocal && (!event.isNested || event.chainStartMs! < this.#minChainStartMs),
         );
         slot.refuseHeld();
         slot.activation?.abort();
       }
+      this.#services.closes.flush(this);
       this.#advance();
     }
     this.recheck();
@@ -247,6 +249,7 @@ export class OwnedPartition implements AttachmentHost, PartitionScope {
       slot.activation?.end(isClean ? undefined : "ownerLost");
       for (const socket of slot.sockets ?? []) socket.detach();
     }
+    this.#services.closes.flush(this);
     this.data?.close();
     this.gateways.notify("released", isClean);
     this.recheck();

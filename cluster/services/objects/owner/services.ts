@@ -5,6 +5,7 @@ import { shown } from "../../../../kit/pure/words.ts";
 import type { Clock } from "../../../../kit/clock.ts";
 import { type LogFields, type Logger, LogThrottle } from "../../../../kit/logger.ts";
 import { ALARM_BACKLOG_MS, HUNG_ALARM_MS, SHUTDOWN_RESERVE_MS, TICK_MS } from "../limits.ts";
+import { CloseQueue } from "./close_queue.ts";
 import { Copies } from "./copies.ts";
 import type { ObjectId } from "./slot_id.ts";
 import { Wakeups } from "./wakeups.ts";
@@ -43,6 +44,7 @@ export class OwnerServices {
   readonly logger: Logger;
   readonly loads: Loads;
   readonly wakeups: Wakeups;
+  readonly closes: CloseQueue = new CloseQueue(this);
   /** Everything that has a deadline. */
   readonly ticking: Set<{ tick(nowMs: number): void }> = new Set();
   readonly counts: { moves: number; failedWrites: number } = { moves: 0, failedWrites: 0 };

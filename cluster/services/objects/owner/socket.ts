@@ -22,10 +22,12 @@ const MAX_DATA_BYTES = 16 * 1024;
 /** What a message for one socket takes beside its data, while it awaits a commit and in a link. */
 const HELD_OVERHEAD_BYTES = 128;
 const LINK_OVERHEAD_BYTES = 8;
+/** The codes with which the library closes many sockets at once. */
+const BURST_CODES = [1012, 1013];
 
 /** What a socket needs of the connection to its gateway. */
 export interface SocketGateway {
-  readonly link: Pick<Link, "send" | "deliver">;
+  readonly link: Pick<Link, "send" | "deliver" | "isOver">;
   readonly receipts: Receipts;
   readonly sockets: Map<number, OwnedSocket>;
 }
@@ -38,6 +40,8 @@ export interface SocketSlot extends ObjectScope {
   sockets: Set<OwnedSocket> | undefined;
   readonly lanes: Lanes;
   readonly unsent: Unsent;
+  /** Starts the events that have waited for room. */
+  onRoom(): void;
   /** Queues a lost event for the next activation, ahead of all others. */
   retry(event: ObjectEvent): void;
 }
@@ -162,12 +166,49 @@ export class OwnedSocket implements Addressee {
    * Dispatches a client's message, and acknowledges it once it is handled and its writes are
    * committed.
    */
-  receive(message: Message<"message" | "closed">, chainStartMs?: number): void {
-    const slot = this.#slot;
+  receive(message: Message<"message" | "closed">): void {
     if (this.#partition.phase !== "serving") return; // the gateway keeps it for the next owner
+    if (message.type === "closed" && BURST_CODES.includes(message.code)) {
+      this.#queueClose(message, false);
+    } else this.#dispatch(message);
+  }
+
+  /** @param isLocal Whether no gateway would send it to the next owner. A move then waits for it, and it passes a hold. */
+  #queueClose(message: Message<"closed">, isLocal: boolean): void {
+    const slot = this.#slot, partition = this.#partition, { hold } = partition;
+    const generation = isLocal ? hold.handlers.add() : undefined;
+    slot.lanes.waitingCloses++;
+    const start = (free: () => void): void => {
+      const isLast = isLocal || this.gateway.link.isOver;
+      if (partition.phase !== "serving" && !(isLast && partition.phase === "draining")) free();
+      else if (!slot.sockets!.has(this)) {
+        // Another close of this socket has ended, so its slot may be gone.
+        this.#acknowledge(message);
+        free();
+      } else {
+        const nowMs = this.#services.clock.now();
+        this.#dispatch(message, isLocal ? Math.min(nowMs, hold.startMs) : undefined, free);
+      }
+      if (--slot.lanes.waitingCloses === 0) slot.onRoom();
+      if (generation !== undefined) hold.handlers.remove(generation);
+    };
+    this.#services.closes.add({ partition, start });
+  }
+
+  #acknowledge({ type, sequence }: Message<"message" | "closed">): void {
+    this.gateway.link.send({ type: "ack", socket: this.id, sequence });
+    if (type === "closed") this.detach();
+  }
+
+  #dispatch(
+    message: Message<"message" | "closed">,
+    chainStartMs?: number,
+    free?: () => void,
+  ): void {
+    const slot = this.#slot;
     const acknowledge = () => {
-      this.gateway.link.send({ type: "ack", socket: this.id, sequence: message.sequence });
-      if (message.type === "closed") this.detach();
+      this.#acknowledge(message);
+      free?.();
     };
     const event: ObjectEvent = {
       chainStartMs,
@@ -175,6 +216,7 @@ export class OwnedSocket implements Addressee {
       // The messages of a lost socket are ignored, and no gateway would send its end again.
       lane: chainStartMs === undefined ? "socket" : undefined,
       isClose: message.type === "closed",
+      isLocal: chainStartMs !== undefined,
       run: (activation: ActiveObject) => this.#handle(activation, message),
       // After a crash only a socket that stays open needs its data.
       returned: () => this.resends && this.syncData(),
@@ -183,7 +225,7 @@ export class OwnedSocket implements Addressee {
         this.#fail(error);
         acknowledge();
       },
-      refuse: () => {},
+      refuse: () => free?.(),
       lose: () => {
         if (message.type === "closed") acknowledge();
         else if (!this.resends) this.lose();
@@ -200,9 +242,8 @@ export class OwnedSocket implements Addressee {
     this.#markClosed();
     this.gateway.link.send({ type: "lose", socket: this.id });
     if (this.#partition.phase === "starting") return this.detach();
-    // No gateway would send this event to the next owner, so it passes a hold.
-    const chainStartMs = Math.min(this.#services.clock.now(), this.#partition.hold.startMs);
-    this.receive({ type: "closed", socket: this.id, sequence: 0, code, reason: "" }, chainStartMs);
+    if (this.#partition.phase !== "serving") return;
+    this.#queueClose({ type: "closed", socket: this.id, sequence: 0, code, reason: "" }, true);
   }
 
   /** Removes the socket without notifying the object or the gateway. */

@@ -194,6 +194,40 @@ describe("a storm of sockets", () => {
   });
 });
 
+describe("the closes of a lost gateway's sockets", () => {
+  async function lost(work) {
+    const events = [];
+    const env = await new TestCluster((_, { sleep }) => ({
+      open: (_, { url }) => void (url.endsWith("/back") && events.push("open")),
+      close: () => (events.push("close"), work(sleep)),
+    })).start();
+    await Promise.all(range(900).map(() => new Client().connect(env.third.get("k"))));
+    env.world.crash(env.third.name);
+    while (events.length === 0) await env.advance(20);
+    assertEquals(events.length, 256);
+    return { env, events };
+  }
+
+  it("start although their handlers hang, and before a returning client's open", async () => {
+    const { env, events } = await lost(never);
+    assert((await new Client().connect(env.k, "back")).isOpen);
+    assertEquals(events, [...range(900).map(() => "close"), "open"]);
+  });
+
+  it("all run before their object moves", async () => {
+    const { env, events } = await lost((sleep) => sleep(100));
+    await env.move(env.gateway);
+    assertEquals(events.length, 900);
+  });
+
+  it("all start when their owner cannot wait for them", async () => {
+    const { env, events } = await lost(never);
+    env.owner.host.owner.leave();
+    await env.advance(10);
+    assertEquals(events.length, 900);
+  });
+});
+
 describe("the messages of one turn", () => {
   /** Returns the frames, and what each socket receives. */
   function send(messages) {
