@@ -49,6 +49,7 @@ const SLOW: readonly RegExp[] = [
 const LONG: readonly RegExp[] = [
   /\/bullmq\/(backlog|standby)_test/, // BullMQ also needs permissions to load
   /^cluster\/(thread\/blocked|http\/api|member\/(monitoring\/metrics\/\w+|backup\/format))_test/,
+  /^tests\/bursts_test/,
   /^cluster\/(acceptance\/(bad_input|secret_rotation)|client\/topology)_test/,
   /^cluster\/store\/(invalidation|operations|table\/table|wire\/methods)_test/,
   /^cluster\/store\/(wal\/(batch_body|hung_disk|journal)|server\/(distant_join|expiry_clock|snapshot_transfer))_test/,

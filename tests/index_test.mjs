@@ -125,6 +125,7 @@ import "../cluster/services/channels/engine/wire_test.ts";
 import "../cluster/services/collections/api/collections_test.ts";
 import "../cluster/services/collections/core/partition_test.ts";
 import "../cluster/services/jobs/api/acquire_test.ts";
+import "../cluster/services/jobs/api/concurrency_test.ts";
 import "../cluster/services/jobs/api/coordinator_test.ts";
 import "../cluster/services/jobs/api/elect_test.ts";
 import "../cluster/services/jobs/api/if_available_test.ts";
@@ -727,6 +728,7 @@ for (
     "tasks/runtimes_test.ts",
     "tasks/sim/main_test.ts",
     "tasks/usage_test.ts",
+    "tests/bursts_test.ts",
     "tests/cluster_members_test.ts",
     "tests/cluster_test.ts",
     "tests/docs_test.ts",
