@@ -20,6 +20,8 @@ const READ_AHEAD_BYTES = 1024 * 1024;
 const FLUSH_MS = 3_000;
 /** It reports a string or bytes at once. A larger body gets the time that a slow client needs. */
 const LARGE_BYTES = 256 * 1024;
+/** More than this waits for the acknowledgements of an HTTP/2 client. */
+const WINDOW_BYTES = 65_535;
 const SLOW_BYTES_PER_MS = 16;
 /** The time allowed for an HTTP/2 client to acknowledge a response, or to answer GOAWAY. */
 const ROUND_TRIP_MS = 250;
@@ -78,6 +80,13 @@ export function listenDeno(
   };
   const isBareHttp2 = (request: Request) =>
     relay === undefined && httpVersionMajor(request, undefined) === 2;
+  const isOpenHttp2 = (request: Request): boolean => {
+    try {
+      return httpVersionMajor(request, undefined) === 2;
+    } catch {
+      return false; // Deno hides the headers of a request that has ended.
+    }
+  };
   const isFragile = (request: Request): boolean => {
     try {
       return !safe.has(request) && (isUpload(request) || isBareHttp2(request));
@@ -90,8 +99,9 @@ export function listenDeno(
       trackSocket(socketOf(response), requests, () => relay?.drop(request));
     }
     const body = member === undefined ? staticBodyOf(response) : undefined;
-    if (body === undefined || body.length <= LARGE_BYTES) return response;
-    if (isFragile(request) && isBareHttp2(request)) return streamed(response, body);
+    if (body === undefined || body.length <= WINDOW_BYTES) return response;
+    if (isOpenHttp2(request)) return streamed(response, body);
+    if (body.length <= LARGE_BYTES) return response;
     largeUntilMs = Math.max(largeUntilMs, performance.now() + body.length / SLOW_BYTES_PER_MS);
     return response;
   };
@@ -188,14 +198,9 @@ export function listenDeno(
 
 function trackSocket(socket: WebSocket | undefined, { sockets }: Requests, cut: () => void): void {
   if (socket === undefined) return;
-  const tracked = {
-    close(): void {
-      if (socket.readyState !== socket.CONNECTING) socket.close(GOING_AWAY);
-      else socket.addEventListener("open", tracked.close);
-    },
-    cut,
-  };
-  sockets.add(tracked);
+  const tracked = { close: () => socket.close(GOING_AWAY), cut };
+  // A socket whose client left before the response has no event at all.
+  socket.addEventListener("open", () => sockets.add(tracked));
   for (const type of ["close", "error"]) {
     socket.addEventListener(type, () => sockets.delete(tracked));
   }

@@ -212,7 +212,23 @@ const TABLE = {
       await Promise.all([row.shutdown(), row.workEnd.then(exchange.resume)]);
       assertEquals([await exchange.outcome, exchange.text.length], ["whole", LARGE_BYTES]);
     },
+    async "slow to read a small body"(row) {
+      const exchange = await row.request("GET", "/busy/200000");
+      exchange.stall();
+      await eventually("the request", () => row.arrivals.busy);
+      await Promise.all([
+        row.shutdown(),
+        row.isHttp2 ? row.workEnd.then(exchange.resume) : exchange.resume(),
+      ]);
+      assertEquals([await exchange.outcome, exchange.text.length], ["whole", 200_000]);
+    },
     gone: leaves("GET", "/download/endless", DISCONNECT),
+    async "gone after a HEAD"(row) {
+      const exchange = await row.request("HEAD", "/download/endless");
+      await eventually("the request", () => row.arrivals.download);
+      exchange.leave();
+      await row.shutdown();
+    },
     silent: timesOut("GET", "/download/flood", DISCONNECT),
     "never pausing": neverPauses("GET", 100_000),
   },

@@ -49,7 +49,14 @@ export class NodeConnections implements RequestControl {
   track(outgoing: Outgoing): void {
     this.#requests.unsent++;
     outgoing.on("close", this.#onSent);
-    if (outgoing.socket !== null || "stream" in outgoing) return;
+    if ("stream" in outgoing) {
+      // The response to a HEAD does not close with its stream, but only once its body has ended.
+      if (outgoing.req.method !== "HEAD") return;
+      return void outgoing.stream.once("close", () => {
+        if (outgoing.listeners("close").includes(this.#onSent)) outgoing.emit("close");
+      });
+    }
+    if (outgoing.socket !== null) return;
     // A pipelined response that waits for its turn is not closed with its connection.
     const queued = this.#queued.get(outgoing.req.socket) ?? this.#watchQueue(outgoing.req.socket);
     queued.add(outgoing);

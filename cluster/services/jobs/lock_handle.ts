@@ -39,6 +39,8 @@ export interface GrantedTicket {
   readonly held: Held;
   /** Whether the lock was lost on its way to user code. */
   isLost(): boolean;
+  /** Notes that its holder heeds `closing`. */
+  heedClosing?(): void;
   /** Aborts the signal and frees the lock. It is called once, and never rejects. */
   release(): void | Promise<void>;
 }
@@ -91,6 +93,7 @@ export class LockHandle<Options extends LockOptions> {
     let isHeld = true;
     const watch = (): AbortController => {
       const one = new AbortController();
+      ticket.heedClosing?.();
       if (closing.aborted) one.abort(closing.reason);
       else if (isHeld) this.#closings.add(one);
       return one;

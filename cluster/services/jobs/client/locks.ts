@@ -20,6 +20,7 @@ interface Call {
   readonly lock: LeasedLock;
   readonly waiting: AbortController;
   readonly released: Promise<void>;
+  heedsClosing: boolean;
 }
 
 /** The tickets of one client, each with a lease of its own. */
@@ -54,7 +55,7 @@ export class ClientLocks implements TicketSource<ClientExclusiveOptions> {
     const lock = new LeasedLock(this.#environment, ticket, leaseMs);
     const { promise: released, resolve } = Promise.withResolvers<void>();
     const waiting = new AbortController();
-    const call = { lock, waiting, released };
+    const call = { lock, waiting, released, heedsClosing: false };
     const abort = (): void => waiting.abort(signal!.reason);
     signal?.addEventListener("abort", abort);
     this.#calls.add(call);
@@ -65,7 +66,12 @@ export class ClientLocks implements TicketSource<ClientExclusiveOptions> {
     try {
       const held = await lock.acquire(ifAvailable, waiting.signal, this.#enqueue(name, lock));
       if (held === undefined) return void await release();
-      return { held, release, isLost: () => waiting.signal.aborted || lock.isExpired };
+      return {
+        held,
+        release,
+        heedClosing: () => void (call.heedsClosing = true),
+        isLost: () => waiting.signal.aborted || lock.isExpired,
+      };
     } catch (error) {
       void end();
       throw error;
@@ -78,13 +84,17 @@ export class ClientLocks implements TicketSource<ClientExclusiveOptions> {
   stop(): Promise<void> | undefined {
     this.#stopping.abort(new StoppedError("continue"));
     if (this.#calls.size === 0) return void this.#stopped.abort();
-    const released = [...this.#calls].map(({ lock, waiting, released }) => {
+    const { clock } = this.#environment;
+    const ended = [...this.#calls].map(async ({ lock, waiting, released, heedsClosing }) => {
       waiting.abort(new StoppedError(ACTION));
+      // A holder that knows only `signal` would not use the time.
+      if (heedsClosing && await within(clock, RELEASE_TIMEOUT_MS, released.then(() => true))) {
+        return;
+      }
       lock.lose(new StoppedError("continue"));
-      return released;
+      await within(clock, RELEASE_TIMEOUT_MS, released);
     });
-    return within(this.#environment.clock, RELEASE_TIMEOUT_MS, Promise.all(released))
-      .then(() => this.#stopped.abort());
+    return Promise.all(ended).then(() => this.#stopped.abort());
   }
 
   /** Retries could reorder concurrent requests, so the calls for one lock ask for their places in turn. */

@@ -412,5 +412,14 @@ describe("client.exclusive", { ...needs("net", "env", "sys"), ...SLOW }, () => {
       return token;
     }, { leaseMs: 120_000 });
     assert(await memberOf(a).take((held) => held.token > token));
+
+    const [heeded, other] = [await client.acquire("heeded"), await client.acquire("other")];
+    const { closing } = heeded, closed = client.close();
+    assertEquals([closing.aborted, heeded.signal.aborted, other.signal.aborted], [
+      true,
+      false,
+      true,
+    ]);
+    await Promise.all([heeded.release(), other.release(), closed]);
   });
 });
