@@ -4,6 +4,7 @@ import {
   NO_STATE,
   type State,
 } from "../../../cluster/coordination/core/state.ts";
+import { RaftStrategy } from "../../../cluster/coordination/raft/raft_strategy.ts";
 import { replicaId } from "../../../cluster/store/server/assignments.ts";
 import { type Process, summaryOf, TIMES } from "../process.ts";
 import type { Workload } from "../scenario.ts";
@@ -73,7 +74,11 @@ export class OlderDirectory implements Workload {
   isApart(process: Process): boolean {
     if (this.isOtherCluster || this.mayBeSplit) return true;
     if (process.name !== this.#rewound) return false;
-    const { voters = [] } = summaryOf(process) ?? {};
+    const { voters } = summaryOf(process) ?? {};
+    // The state of a Raft snapshot is applied before its voters are known.
+    if (voters === undefined) {
+      return process.strategy instanceof RaftStrategy && !process.strategy.holdsLease;
+    }
     return voters.length === 1 && nameOf(voters[0]![0]) === process.name;
   }
 
