@@ -6,6 +6,8 @@
 import type { Salvaged } from "../cluster/member/backup/salvage/salvage.ts";
 import { pathOf, type Source } from "../cluster/member/backup/salvage/sources.ts";
 
+const MAX_SHOWN_KEYS = 20;
+
 /** Some partitions of one folder. */
 interface FolderPartitions {
   readonly folder: string;
@@ -28,6 +30,10 @@ export interface SalvageReport {
   readonly incomplete: readonly number[];
   /** Unused replicas from before their partitions started empty. */
   readonly earlier: readonly FolderPartitions[];
+  /** Unused replicas of another history. */
+  readonly diverged: readonly FolderPartitions[];
+  /** The entries of stores that tails have deleted. */
+  readonly deleted: Salvaged["deleted"];
   /** Whether the folders are tails, so that the backup has only the entries that their writes set. */
   readonly tailsOnly: boolean;
   /** Other data in the members' directories. */
@@ -35,7 +41,7 @@ export interface SalvageReport {
 }
 
 export function reportOf(
-  { replicas, earlier, damages, saved }: Salvaged,
+  { replicas, earlier, diverged, deleted, damages, saved }: Salvaged,
   sources: readonly Source[],
   notRead: readonly string[],
 ): SalvageReport {
@@ -60,18 +66,24 @@ export function reportOf(
     damaged: damages.map(({ path, how }) => ({ file: path, problem: how })),
     incomplete: replicas.filter(({ isFragment }) => isFragment).map(({ partition }) => partition),
     earlier: byFolder(earlier),
+    diverged: byFolder(diverged),
+    deleted,
     tailsOnly: replicas[0]!.isTail,
     notRead,
   };
 }
 
 export function linesOf(report: SalvageReport): readonly string[] {
-  const { state, used, damaged, incomplete, earlier, notRead } = report;
+  const { state, used, damaged, incomplete, earlier, diverged, deleted, notRead } = report;
   return [
     ...used.map(({ folder, partitions }) => `From ${folder}: ${named(partitions)}.`),
     ...report.tailsOnly
       ? [
         "The backup has only the entries that these uncommitted writes set, and none of their deletions.",
+        ...deleted.slice(0, MAX_SHOWN_KEYS).map(({ store, key }) =>
+          `They deleted the key ${JSON.stringify(key)} of the store ${JSON.stringify(store)}.`
+        ),
+        ...deleted.length > MAX_SHOWN_KEYS ? [`--json lists all ${deleted.length} deletions.`] : [],
       ]
       : coverageOf(report),
     state === null
@@ -85,6 +97,11 @@ export function linesOf(report: SalvageReport): readonly string[] {
       `${folder} has entries from before ${
         named(partitions)
       } started again. They are not in the backup: to get them, leave out the newer folders.`
+    ),
+    ...diverged.map(({ folder, partitions }) =>
+      `${folder} has another history of ${
+        named(partitions)
+      }, which may have writes that the backup lacks: to get them, salvage that folder alone.`
     ),
     ...notRead.map((path) => `Not read: ${path}`),
   ];

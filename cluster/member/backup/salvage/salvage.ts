@@ -7,8 +7,9 @@ import { bytesFromBase64 } from "../../../../kit/base64.ts";
 import { NO_STATE } from "../../../coordination/core/state.ts";
 import { versionAt, VERSIONS_PER_SECOND } from "../../../coordination/core/versions.ts";
 import { compareMarks } from "../../../store/core/change.ts";
-import { TOMBSTONES } from "../../../store/core/keys.ts";
+import { isCollectionKey, isGrouped, namespaceOf, TOMBSTONES } from "../../../store/core/keys.ts";
 import { chunksOf } from "../../../store/core/snapshot.ts";
+import { findFork, settlesChange, type Timeline } from "../../../store/core/timelines.ts";
 import type { Damage } from "../../../store/wal/read_only.ts";
 import type { Service } from "../../service.ts";
 import { encodeFrame, writeBackup } from "../format.ts";
@@ -25,6 +26,10 @@ export interface Salvaged {
   readonly replicas: readonly StoredReplica[];
   /** Replicas with entries from before their partition started empty, which the newest lacks. */
   readonly earlier: readonly Pick<StoredReplica, "partition" | "source">[];
+  /** Replicas whose history has parted from the newest, as when other disks were restored. */
+  readonly diverged: readonly Pick<StoredReplica, "partition" | "source">[];
+  /** The entries of stores that tails have deleted, which a backup cannot express. */
+  readonly deleted: readonly { readonly store: string; readonly key: string }[];
   readonly damages: readonly Damage[];
   readonly saved: SavedState | undefined;
   /** The highest version of the cluster state in any file. */
@@ -44,6 +49,8 @@ export async function salvage(
 ): Promise<Salvaged> {
   const newest = new Map<number, StoredReplica>();
   const occupied: Pick<StoredReplica, "partition" | "source" | "storedSince">[] = [];
+  const histories: History[] = [];
+  const written = new Map<string, number>();
   const damages: Damage[] = [];
   let first: { readonly source: Source; readonly lineage: string } | undefined;
   let highest = 0;
@@ -80,6 +87,16 @@ export async function salvage(
       if (replica.entries.size > 0 && !one.isTail) {
         occupied.push({ partition, source, storedSince });
       }
+      if (!one.isTail) {
+        histories.push({
+          partition,
+          source,
+          storedSince,
+          last: one.last,
+          timelines: replica.timelines,
+        });
+      }
+      for (const key of one.writtenKeys) written.set(key, partition);
       const best = newest.get(partition);
       if (best === undefined || compareReplicas(one, best) > 0) newest.set(partition, one);
       const unused = newest.get(partition) === one ? best : one;
@@ -96,6 +113,13 @@ export async function salvage(
   return {
     replicas: [...newest.values()].sort((a, b) => a.partition - b.partition),
     earlier: occupied.filter((one) => one.storedSince < newest.get(one.partition)!.storedSince),
+    diverged: histories.filter((one) => hasDiverged(one, newest.get(one.partition)!)),
+    deleted: [...written].flatMap(([key, partition]) => {
+      const isStored = newest.get(partition)!.replica.entries.peek(key).text !== null;
+      if (isStored || isGrouped(key) || isCollectionKey(key)) return [];
+      const namespace = namespaceOf(key);
+      return [{ store: namespace.slice(0, -1), key: key.slice(namespace.length) }];
+    }),
     damages,
     saved,
     version: Math.max(highest, saved?.state.version ?? 0),
@@ -130,13 +154,27 @@ export function backupOf(
 }
 
 /** Tails of one partition have different keys, so the older one adds to the newer. */
-function addMissing({ replica: { entries } }: StoredReplica, older: StoredReplica): void {
+function addMissing(
+  { replica: { entries }, writtenKeys }: StoredReplica,
+  older: StoredReplica,
+): void {
+  const rewritten = new Set(writtenKeys);
   for (const chunk of chunksOf(older.replica, () => 64 * 1024)) {
     for (const [key, text, position, expiresAtMs] of chunk.entries) {
       if (key.startsWith(TOMBSTONES)) continue; // its position says nothing about the newer tail
+      if (rewritten.has(key)) continue;
       if (entries.peek(key).text === null) entries.apply(key, text, position, expiresAtMs);
     }
   }
+}
+
+interface History extends Pick<StoredReplica, "partition" | "source" | "storedSince" | "last"> {
+  readonly timelines: readonly Timeline[];
+}
+
+function hasDiverged(one: History, { storedSince, last, replica }: StoredReplica): boolean {
+  const fork = findFork(one.timelines, { epoch: last.epoch, timelines: replica.timelines });
+  return one.storedSince === storedSince && !settlesChange(fork, one.last);
 }
 
 /** Positive if `a` is the better one. Logs are compared as in Raft's election restriction (§5.4.1). */

@@ -9,6 +9,8 @@ import { STATE } from "../../../coordination/codec.ts";
 import { NO_STATE } from "../../../coordination/core/state.ts";
 import { versionAt } from "../../../coordination/core/versions.ts";
 import { groupOf } from "../../../store/core/keys.ts";
+import { packChange } from "../../../store/core/records.ts";
+import { encodeTimeline } from "../../../store/core/timelines.ts";
 import { BodyEncoder } from "../../../store/wal/batch_body.ts";
 import { encodeBatch, encodeHeader } from "../../../store/wal/batches.ts";
 import { writeTails } from "../../../store/wal/tails.ts";
@@ -91,6 +93,14 @@ describe("salvage()", needs("read", "write"), () => {
     await tail("a", 5, { x: "1", y: "1" });
     await tail("b", 6, { y: "2", z: "2" });
     await assertBothOrders({ x: "1", y: "2", z: "2" });
+    await tail("d", 7, { x: null, w: null });
+    for (const paths of [["a", "d"], ["d", "a"]]) {
+      const { values, deleted } = await run(paths);
+      assertEquals([values, deleted.map(({ store, key }) => store + key).sort()], [{ y: "1" }, [
+        "sw",
+        "sx",
+      ]]);
+    }
     write("c/data/log-1", [CLUSTER, make(0), set(1, "w", "1")]);
     for (const paths of [["a", "c"], ["c", "a"]]) {
       await assertRejects(() => run(paths), Error, `${join(root, "a")} has only writes that`);
@@ -112,6 +122,27 @@ describe("salvage()", needs("read", "write"), () => {
     write("a/log-1", [CLUSTER, make(0), set(1, "k", "old"), set(2, "deposed", "x")]);
     write("b/log-1", [CLUSTER, make(0), set(1, "k", "new", 6)]);
     await assertBothOrders({ k: "new" });
+  });
+
+  it("reports a history that has parted from the newest, but none that only lags", async () => {
+    const shared = [CLUSTER, make(0), set(1, "k", "old")];
+    const timeline = { id: "B", parent: "", fork: { position: 1, epoch: 5 }, version: 0 };
+    const fork = [0, [
+      "change",
+      packChange({
+        position: 2,
+        epoch: 6,
+        timeMs: 0,
+        writes: [],
+        result: encodeTimeline(timeline),
+      }),
+    ]];
+    write("lagging/log-1", shared);
+    write("intact/log-1", [...shared, set(2, "k", "paid")]);
+    write("restored/log-1", [...shared, fork, set(3, "other", "x", 6)]);
+    const { diverged } = await run(["lagging", "intact", "restored"]);
+    assertEquals(diverged.map(({ source }) => basename(source.directory)), ["intact"]);
+    assertEquals((await run(["lagging", "intact"])).diverged, []);
   });
 
   it("ignores a replica whose snapshot transfer has not ended", async () => {

@@ -21,6 +21,8 @@ export interface StoredReplica {
   readonly isFragment: boolean;
   /** Whether it has only the writes at the end of a log. */
   readonly isTail: boolean;
+  /** The keys that a tail has written. Those that it has deleted have no entry. */
+  readonly writtenKeys: readonly string[];
 }
 
 /** The content of a source. */
@@ -52,12 +54,15 @@ export async function loadReplicas(source: Source): Promise<StoredReplicas> {
     const last = replica.log.markAt(replica.log.lastIndex);
     version = Math.max(version, storedSince, recoveryVersion, replica.epoch, last.epoch);
     if (!replica.isComplete) continue;
+    const isTail = id === TAIL_REPLICA;
+    const writtenKeys = (isTail ? replica.log.after(replica.log.commitIndex, Infinity) : [])
+      .flatMap(({ writes }) => writes.map(([key]) => key));
     // Followers learn of a commit after the client, so the tail may be acknowledged.
     replica.commit(last.position);
     const isFragment = damage?.isInSnapshot === true && partition === lastMade;
     const isDamaged = damage !== undefined;
-    const isTail = id === TAIL_REPLICA;
-    replicas.push({ partition, replica, source, storedSince, last, isDamaged, isFragment, isTail });
+    const stored = { partition, replica, source, storedSince, last };
+    replicas.push({ ...stored, isDamaged, isFragment, isTail, writtenKeys });
   }
   return { lineage: content.lineage, replicas, version, damage };
 }
