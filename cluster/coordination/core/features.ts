@@ -149,6 +149,8 @@ const LEVELS = {
   collections: 9,
   /** Gateways confirm the messages for their sockets, so that an object can pause while much is unsent. */
   outputReceipts: 9,
+  /** The messages of one turn for sockets can refer to data that is sent once. */
+  sharedOutput: 9,
   /** Replicas whose disks are full compare their logs without a write, which allows reads. */
   readComparison: 9,
   /** A tombstone clears an object's storage with one write. */

@@ -6,14 +6,14 @@
 import { CALL_TIMEOUT_MS } from "../../../coordination/core/timing.ts";
 import type { Clock } from "../../../../kit/clock.ts";
 import { type Chain, chains } from "../chain.ts";
-import { HistorySize } from "../history_size.ts";
+import { HistorySize, OPENING_BYTES } from "../history_size.ts";
 import { MAX_REQUESTS, MIB } from "../limits.ts";
 import { type Windowed, Windows } from "../windows.ts";
 import type { PendingRequest, Target } from "./pending.ts";
 import type { Route } from "./route.ts";
 import type { GatewaySocket } from "./socket.ts";
 
-/** What the new sockets of one object may leave unread here, or be about to get. */
+/** What the new sockets of one object may leave unread here. They may be about to get twice the rest. */
 const HISTORY_BUDGET_BYTES = 32 * MIB;
 /** While those of all objects leave more unread, only objects without any get new ones. */
 const MAX_UNREAD_BYTES = 128 * MIB;
@@ -105,9 +105,7 @@ export class Admission {
     const { history = new HistorySize(), unreadBytes = 0 } = this.#arrivals.get(id) ?? {};
     const isCrowded = this.#unreadBytes > MAX_UNREAD_BYTES;
     if (unreadBytes >= HISTORY_BUDGET_BYTES || (isCrowded && unreadBytes > 0)) return 0;
-    return isCrowded
-      ? 1
-      : Math.min(MAX_REQUESTS, history.countIn(HISTORY_BUDGET_BYTES - unreadBytes));
+    return isCrowded ? 1 : Math.min(MAX_REQUESTS, history.countIn(OPENING_BYTES - 2 * unreadBytes));
   }
 }
 

@@ -6,6 +6,8 @@ const MAX_BYTES = 32 * 1024 * 1024;
 /** V8 hashes a much longer string by its length alone, so a map would compare it with all of that length. */
 const MAX_WHOLE_LENGTH = 4_096;
 const SAMPLE_LENGTH = 128;
+/** Each message is compared with this many that have its key. */
+const MAX_ALIKE = 16;
 
 /**
  * Gives equal messages one payload, so that a broadcast is kept and sent once. Bytes are copied, since
@@ -14,20 +16,23 @@ const SAMPLE_LENGTH = 128;
 export class Copies {
   /** Whether the last call of {@link of} has made a payload. */
   wasNew: boolean = false;
-  readonly #payloads = new Map<string, Payload>();
+  readonly #payloads = new Map<string, readonly Payload[]>();
   #last: Payload | undefined;
   #bytes = 0;
 
   of(data: string | Uint8Array): Payload {
     this.wasNew = false;
     if (holds(this.#last, data)) return this.#last!;
-    const key = keyOf(data), known = this.#payloads.get(key);
-    if (holds(known, data)) return this.#last = known!;
+    const key = keyOf(data), known = this.#payloads.get(key)?.find((one) => holds(one, data));
+    if (known !== undefined) return this.#last = known;
     this.wasNew = true;
     if (this.#payloads.size >= MAX_COPIES || this.#bytes > MAX_BYTES) this.clear();
     this.#bytes += data.length;
     this.#last = { data: typeof data === "string" ? data : new Uint8Array(data) };
-    this.#payloads.set(key, this.#last);
+    this.#payloads.set(key, [
+      this.#last,
+      ...this.#payloads.get(key)?.slice(0, MAX_ALIKE - 1) ?? [],
+    ]);
     return this.#last;
   }
 
@@ -38,7 +43,7 @@ export class Copies {
   }
 }
 
-/** Long messages that differ only outside the samples replace each other, and so are sent more often. */
+/** Long messages that differ only outside the samples have one key. */
 function keyOf(data: string | Uint8Array): string {
   const { length } = data;
   const part = (start: number, end: number) =>

@@ -5,10 +5,9 @@
  * @module
  */
 import { Queue } from "../../../../kit/pure/queue.ts";
-import { HistorySize } from "../history_size.ts";
+import { HistorySize, OPENING_BYTES } from "../history_size.ts";
 import { MAX_REQUESTS, REQUEST_TIMEOUT_MS } from "../limits.ts";
 import { type Lane, LANES, type ObjectEvent, type QueuedEvent } from "./event.ts";
-import { PAUSE_BYTES } from "./unsent.ts";
 
 const MAX_RUNNING_OPENS = 256;
 
@@ -95,7 +94,7 @@ export class Lanes {
       if (nowMs - sinceMs < REQUEST_TIMEOUT_MS) break;
       this.#runningOpens.delete(event);
     }
-    const limit = Math.min(MAX_RUNNING_OPENS, this.#history.countIn(PAUSE_BYTES));
+    const limit = Math.min(MAX_RUNNING_OPENS, this.#history.countIn(OPENING_BYTES));
     return !hasMuchUnsent && this.waitingCloses === 0 && this.#runningOpens.size < limit;
   }
 }

@@ -3,10 +3,12 @@ import { assert, assertEquals, assertLessOrEqual } from "@std/assert";
 import fc from "fast-check";
 import { describe, it } from "node:test";
 import { Client } from "../../../../sim/objects/client.ts";
+import { OPENING_BYTES } from "../history_size.ts";
 import { MAX_REQUESTS, MIB } from "../limits.ts";
 import { Copies } from "../owner/copies.ts";
 import { PAUSE_BYTES } from "../owner/unsent.ts";
 import { Deliveries } from "../wire/deliveries.ts";
+import { RemoteLink } from "../wire/link.ts";
 import { never, range, TestCluster } from "./_harness.ts";
 
 const reasonsOf = async (env, calls) =>
@@ -134,8 +136,11 @@ describe("a storm of sockets", () => {
         new Set(clients.map(({ count, isOpen }) => `${count} ${isOpen}`)),
         new Set([`${LINES} true`]),
       );
-      assertLessOrEqual(seen.peakOpens, 16);
-      assertLessOrEqual(seen.peakUnsent, 2.1 * PAUSE_BYTES);
+      assertLessOrEqual(seen.peakOpens * LINES * LINE_LENGTH, OPENING_BYTES);
+      assertLessOrEqual(
+        seen.peakUnsent,
+        1.1 * PAUSE_BYTES + (options.isAsync ? OPENING_BYTES : PAUSE_BYTES),
+      );
       assertEquals(env.owner.host.owner.services.unsentBytes, 0);
     });
   }
@@ -145,12 +150,15 @@ describe("a storm of sockets", () => {
     const clients = range(150).map(() => Object.assign(counting(), { unreadBytes: MIB }));
     const connected = clients.map((one) => one.connect(env.k));
     await env.advance(5_000);
-    assert(seen.opens >= 32 && seen.opens <= 40, `${seen.opens} have opened`);
+    assert(seen.opens >= 32 && seen.opens <= OPENING_BYTES / MIB, `${seen.opens} have opened`);
     assert((await counting().connect(env.gateway.get("other"))).isOpen);
-    for (const one of clients.slice(0, 32)) one.unreadBytes = 0;
+    for (const one of clients.slice(0, seen.opens)) one.unreadBytes = 0;
     await Promise.all(connected);
     const refused = clients.filter(({ response }) => response.status === 503);
-    assert(refused.length > 60 && refused.length <= 150 - 64, `${refused.length} were refused`);
+    assert(
+      refused.length >= 150 - 2 * 64 && refused.length <= 150 - 64,
+      `${refused.length} were refused`,
+    );
     assert(refused.every(({ response }) => response.headers.has("retry-after")));
     assert(clients.every((one) => refused.includes(one) || one.count === LINES));
   });
@@ -251,6 +259,32 @@ describe("the messages of one turn", () => {
     }
   });
 
+  it("cross it once between personal messages and closes, and if they look alike", () => {
+    const tile = (at) => new Uint8Array(8_192).fill(1, at, at + 1);
+    const messagesOf = (
+      id,
+    ) => [tile(1_000), `you are ${id}`, tile(2_000), `bye ${id}`, tile(1_000)];
+    const [received, flushes, copies] = [range(100).map(() => []), [], new Copies()];
+    let sentBytes = 0;
+    class TestLink extends RemoteLink {
+      write = (bytes) => (sentBytes += bytes.length, far.receive(bytes));
+    }
+    const [near, far] = [0, 1].map(() => new TestLink({ defer: (act) => flushes.push(act) }));
+    far.receiver = {
+      receive: ({ sockets = [], data }) => sockets.forEach((id) => received[id].push(data)),
+    };
+    for (const turn of [range(50), range(50).map((id) => 50 + id)]) {
+      for (const id of turn) {
+        const socket = { id, lastFrame: 0 };
+        for (const data of messagesOf(id)) near.deliver(socket, copies.of(data), true);
+        near.send({ type: "close", socket: id, code: 1000, reason: "" });
+      }
+      flushes.pop()();
+    }
+    assertEquals(received, range(100).map(messagesOf));
+    assertLessOrEqual(sentBytes, 2 * 2 * 8_192 + 100 * 100);
+  });
+
   it("keep the order of each socket", () => {
     const middle = (text) => `${"x".repeat(999)}${text}`.padEnd(9_000);
     const data = fc.constantFrom("a", "b", "", Uint8Array.of(97), middle("a"), middle("b"));
@@ -266,6 +300,12 @@ describe("the messages of one turn", () => {
     const joins = (
       type,
     ) => (deliveries.precede({ type }), !deliveries.add({ id: 1, lastFrame: 0 }, payload));
-    assertEquals(["ready", "ack", "ready", "close"].map(joins), [false, true, false, false]);
+    assertEquals(["ready", "ack", "ready", "close", "lose"].map(joins), [
+      false,
+      true,
+      false,
+      true,
+      false,
+    ]);
   });
 });

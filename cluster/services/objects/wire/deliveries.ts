@@ -22,10 +22,14 @@ interface Frame {
   readonly message: Message<"deliver">;
 }
 
+/** A reference to shorter data would save little. */
+const MIN_SHARED_LENGTH = 64;
+
 /** A client cannot tell whether its message has overtaken one of these. */
 const OVERTAKEN: ReadonlySet<Message["type"]> = new Set([
   "deliver",
   "keep",
+  "close",
   "ack",
   "result",
   "confirmOutput",
@@ -35,10 +39,21 @@ const OVERTAKEN: ReadonlySet<Message["type"]> = new Set([
 export class Deliveries {
   /** The frames of each payload, in their order. */
   readonly #frames = new Map<Payload, Frame[]>();
+  /** All frames of each payload that the receiver could keep. */
+  readonly #shareable = new Map<Payload, Message<"deliver">[]>();
   #lastFrame = 0;
 
-  /** Returns a new frame, unless the message can join one that is not before the socket's last. */
-  add(socket: Addressee, payload: Payload): Message<"deliver"> | undefined {
+  /** Whether a payload's data is about to be sent, and will serve its further frames. */
+  shares(payload: Payload): boolean {
+    return this.#shareable.has(payload);
+  }
+
+  /**
+   * Returns a new frame, unless the message can join one that is not before the socket's last.
+   *
+   * @param mayShare Whether the receiver knows `shareData`.
+   */
+  add(socket: Addressee, payload: Payload, mayShare: boolean): Message<"deliver"> | undefined {
     const frames = this.#frames.get(payload);
     const frame = frames && firstFrom(frames, socket.lastFrame);
     if (frame !== undefined) {
@@ -53,6 +68,11 @@ export class Deliveries {
     const added = { number: socket.lastFrame = ++this.#lastFrame, message };
     if (frames === undefined) this.#frames.set(payload, [added]);
     else frames.push(added);
+    if (mayShare && payload.data.length >= MIN_SHARED_LENGTH) {
+      const all = this.#shareable.get(payload);
+      if (all === undefined) this.#shareable.set(payload, [message]);
+      else all.push(message);
+    }
     return message;
   }
 
@@ -61,8 +81,26 @@ export class Deliveries {
     if (this.#frames.size > 0 && !OVERTAKEN.has(type)) this.#frames.clear();
   }
 
+  /** Rewrites a turn's messages, so that data which several frames need is in one. */
+  sharing(messages: readonly Message[]): readonly Message[] {
+    const shared: Message[] = [], indexes = new Map<Message, number>();
+    for (const [{ data }, frames] of this.#shareable) {
+      if (frames.length === 1) continue;
+      for (const frame of frames) indexes.set(frame, shared.length);
+      shared.push({ type: "shareData", data });
+    }
+    if (shared.length === 0) return messages;
+    const rewritten = messages.map((one): Message =>
+      one.type === "deliver" && indexes.has(one)
+        ? { type: "deliverShared", sockets: one.sockets, index: indexes.get(one)! }
+        : one
+    );
+    return [...shared, ...rewritten, { type: "forgetData" }];
+  }
+
   clear(): void {
     if (this.#frames.size > 0) this.#frames.clear();
+    if (this.#shareable.size > 0) this.#shareable.clear();
   }
 }
 

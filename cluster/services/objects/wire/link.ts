@@ -35,10 +35,11 @@ export abstract class Link {
   }
 
   /** Sends data to a client. Returns false if it travels with the same data for another. */
-  deliver(socket: Addressee, payload: Payload): boolean {
-    const frame = this.isOver ? undefined : this.#deliveries.add(socket, payload);
+  deliver(socket: Addressee, payload: Payload, mayShare: boolean): boolean {
+    const isShared = this.#deliveries.shares(payload);
+    const frame = this.isOver ? undefined : this.#deliveries.add(socket, payload, mayShare);
     if (frame !== undefined) this.send(frame);
-    return frame !== undefined;
+    return frame !== undefined && !isShared;
   }
 
   /** Ends at once. Idempotent. */
@@ -53,8 +54,8 @@ export abstract class Link {
   /** Called each {@link TICK_MS}. `isInUse`: whether any request or socket depends on the other end. */
   tick(_isInUse: boolean): void {}
 
-  protected take(): readonly Message[] {
-    const queue = this.#queue;
+  protected take(isEncoded: boolean = false): readonly Message[] {
+    const queue = isEncoded ? this.#deliveries.sharing(this.#queue) : this.#queue;
     this.#queue = [];
     this.#deliveries.clear();
     return queue;
@@ -103,6 +104,8 @@ export abstract class RemoteLink extends Link {
   readonly #environment: Environment;
   readonly #encoder = new Encoder();
   readonly #decoder = new Decoder();
+  /** The data that the rest of one turn of the other end refers to. */
+  readonly #shared: Payload["data"][] = [];
   /** Counted in ticks, so that a pause of this process is held against no peer. */
   #quietTicks = 0;
 
@@ -129,7 +132,13 @@ export abstract class RemoteLink extends Link {
     for (const message of this.#decoder.decode(bytes)) {
       if (this.isOver) return;
       if (message.type === "ping") this.send({ type: "pong" });
-      else this.receiver.receive(message);
+      else if (message.type === "shareData") this.#shared.push(message.data);
+      else if (message.type === "forgetData") this.#shared.length = 0;
+      else if (message.type === "deliverShared") {
+        const data = this.#shared[message.index];
+        if (data === undefined) throw new RangeError("A message refers to data that was not sent");
+        this.receiver.receive({ type: "deliver", sockets: message.sockets, data });
+      } else this.receiver.receive(message);
     }
   }
 
@@ -141,6 +150,6 @@ export abstract class RemoteLink extends Link {
   }
 
   readonly #flush = (): void => {
-    if (!this.isOver) this.write(this.#encoder.encode(this.take()));
+    if (!this.isOver) this.write(this.#encoder.encode(this.take(true)));
   };
 }

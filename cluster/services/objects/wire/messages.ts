@@ -95,6 +95,10 @@ export const MESSAGES = {
   /** From protocol level 9. The gateway responds once it has handled all earlier messages. */
   confirmOutput: {},
   outputConfirmed: {},
+  /** From protocol level 9. The link keeps the data, under the next index, until `forgetData`. */
+  shareData: { data: "data" },
+  deliverShared: { sockets: "numbers", index: "number" },
+  forgetData: {},
 } as const satisfies Record<string, Record<string, keyof Fields>>;
 
 type Table = typeof MESSAGES;
