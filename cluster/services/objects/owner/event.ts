@@ -29,7 +29,7 @@ export interface EventSink {
 }
 
 /** The kinds of events that wait while their object has no room for them. */
-export const LANES = ["socket", "open", "call"] as const;
+export const LANES = ["socket", "open", "call", "nested"] as const;
 export type Lane = typeof LANES[number];
 
 /** An event that waits. */

@@ -88,6 +88,8 @@ export class Lanes {
 
   #hasRoom({ lane, isClose }: ObjectEvent, { pendingEvents, hasMuchUnsent, nowMs }: Load): boolean {
     if (lane === "call") return pendingEvents < MAX_REQUESTS;
+    // The calls that run may be waiting for these.
+    if (lane === "nested") return pendingEvents < 2 * MAX_REQUESTS;
     if (lane === "socket") return isClose === true || !hasMuchUnsent;
     // One that hangs would keep its place forever.
     for (const [event, sinceMs] of this.#runningOpens) {

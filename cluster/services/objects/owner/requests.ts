@@ -92,7 +92,7 @@ abstract class RequestEvent<Incoming extends RequestMessage> {
 
 class CallEvent extends RequestEvent<Message<"call">> implements ObjectEvent {
   /** A handler's call never waits for room, which the chains that wait for it may have taken. */
-  readonly lane: Lane | undefined = this.isNested ? undefined : "call";
+  readonly lane: Lane = this.isNested ? "nested" : "call";
 
   run(activation: ActiveObject): unknown {
     const { kind, method, trace } = this.request;

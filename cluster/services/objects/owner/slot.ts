@@ -141,10 +141,12 @@ export class Slot implements ActivationSlot, AlarmTarget, Sleeper, SocketSlot {
     return backlog && this.services.clock.now() < backlog.untilMs ? backlog.count : 0;
   }
 
-  /** Each gateway sends a window of calls, which wait here. Handlers' calls have room beside those that run. */
+  /** Each gateway and each handler sends a window of calls, which wait here. */
   #isFullFor({ lane, isNested }: ObjectEvent): boolean {
     const waiting = this.#queue.length + (lane && this.#lanes ? this.#lanes.sizeOf(lane) : 0);
-    if (lane === "call") return waiting >= MAX_HELD_REQUESTS + this.#backlogCount;
+    if (lane === "call" || lane === "nested") {
+      return waiting >= MAX_HELD_REQUESTS + this.#backlogCount;
+    }
     const running = lane === "open" ? 0 : this.activation?.pendingEvents ?? 0;
     const excess = waiting + running - (isNested ? 2 : 1) * MAX_REQUESTS;
     return excess >= 0 && excess >= this.#backlogCount;

@@ -66,6 +66,12 @@ describe("a burst of calls to one object", () => {
     assertEquals([seen.labels, seen.peak], [range(3_000), MAX_REQUESTS]);
   });
 
+  it("from many handlers waits too", async () => {
+    const { env, seen } = await counter(100);
+    await Promise.all(range(9).map((i) => env.gateway.get(`caller ${i}`).fanOut("k", 1_000)));
+    assertEquals([seen.labels.length, seen.peak], [9_000, 2 * MAX_REQUESTS]);
+  });
+
   it("is refused by an object that is too slow, at the caller or at the owner", async () => {
     const { env, seen } = await counter(20_000);
     const reasons = await reasonsOf(env, range(3_000).map((label) => env.k.work(label)));
