@@ -66,6 +66,7 @@ import "../cluster/coordination/external/adaptive_timeout_test.ts";
 import "../cluster/coordination/external/core/admission_test.ts";
 import "../cluster/coordination/external/core/history_test.ts";
 import "../cluster/coordination/external/core/succession_test.ts";
+import "../cluster/coordination/external/local_state_test.ts";
 import "../cluster/coordination/external/slow_reads_test.ts";
 import "../cluster/coordination/external/survey_test.ts";
 import "../cluster/coordination/external/unreached_reports_test.ts";

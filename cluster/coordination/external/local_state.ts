@@ -32,6 +32,8 @@ export class LocalState implements Membership {
   #group: Membership["group"];
   #seen = false;
   #hasJoined = false;
+  /** What the directory has. */
+  #saved: Saved | undefined;
   #saving: Promise<unknown> = Promise.resolve();
   #cancelSave: (() => void) | undefined;
 
@@ -87,6 +89,7 @@ export class LocalState implements Membership {
       );
     }
     warnIfRepaired(this.#options.stores!, this.#options.logger);
+    this.#saved = kept;
     this.name.keep(kept.name);
     this.#incarnation = kept.incarnation;
     this.#origin = kept.origin ?? kept.incarnation;
@@ -119,7 +122,8 @@ export class LocalState implements Membership {
   }
 
   async enter(cluster: string): Promise<void> {
-    await this.#save();
+    // A member that the directory already records can serve reads from a full disk.
+    await (this.#isRecorded(cluster) ? this.#saveOrWarn() : this.#save().catch(throwUnsaved));
     if (cluster !== this.#state.cluster) return; // the join is retried
     this.#group = { cluster };
     this.#hasJoined = true;
@@ -141,6 +145,12 @@ export class LocalState implements Membership {
     if (this.#cancelSave !== undefined) await this.#saveOrWarn();
     await this.#saving;
     await this.#options.stores?.close();
+  }
+
+  #isRecorded(cluster: string): boolean {
+    const { name, incarnation, state } = this.#saved ?? {};
+    return name === this.name.value && incarnation === this.#incarnation &&
+      state?.cluster === cluster;
   }
 
   #leave(): void {
@@ -171,9 +181,18 @@ export class LocalState implements Membership {
         formerCluster: state.cluster,
         state,
       };
-      return stores?.save(kept);
+      await stores?.save(kept);
+      this.#saved = kept;
     });
     this.#saving = done.catch(() => {});
     return done;
   }
+}
+
+/** The system error code stays, as it makes a start fail instead of trying again. */
+function throwUnsaved(cause: Error & { readonly code?: string }): never {
+  if (cause.code === undefined) throw cause;
+  const message =
+    `Cannot join as a new member must write member.json to 'dir': ${cause.message}. Free space on that disk, or repair it`;
+  throw Object.assign(new Error(message, { cause }), { code: cause.code });
 }
