@@ -36,12 +36,16 @@ export async function drain(invocation: Invocation): Promise<Outcome> {
 /** Until the remote is closed. */
 function reportProgress(remote: Remote, name: string): void {
   let reported: number | undefined;
-  remote.until(({ members }) => {
+  let obstacle: string | undefined;
+  remote.until(({ members, health }) => {
     const { holds, state } = members.find((one) => one.name === name) ?? {};
     if (holds && holds !== reported) {
       note([printable(`${name} is ${state}, and still holds ${counted(holds, "partition")}`)]);
     }
     reported = holds;
+    const reason = health.reasons.find((one) => one.startsWith("the drain of "));
+    if (reason !== undefined && reason !== obstacle) note([printable(reason)]);
+    obstacle = reason;
     return false;
   }, Infinity).catch(() => {}); // the drain request reports errors
 }

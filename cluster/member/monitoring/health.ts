@@ -13,6 +13,7 @@ import {
   describeRecovery,
   replacedDirectories,
 } from "../../coordination/core/replicas/recovery.ts";
+import { describeWaitingDrain } from "../../coordination/core/replicas/stand_ins.ts";
 import {
   hasHandedOff,
   type MemberId,
@@ -94,7 +95,9 @@ export function healthOf(
   const critical = [
     ...operational ? [] : [outage ?? "reaches no majority of the members"],
     ...leaderless === 0 ? [] : [`${count(leaderless)} without a leader`],
-    ...leaderless === 0 ? [] : [describeDisplaced(state)].flatMap((text) => text ?? []),
+    ...leaderless === 0
+      ? []
+      : [describeDisplaced(state), describeWaitingDrain(state)].flatMap((text) => text ?? []),
     ...[describeUnwritable(state), describeRecovery(state), comparisonProblem].flatMap((text) =>
       text ?? []
     ),

@@ -1,7 +1,5 @@
-import {
-  describeDisplaced,
-  isOnStandInDirectory,
-} from "../../coordination/core/replicas/displaced.ts";
+import { describeDisplaced } from "../../coordination/core/replicas/displaced.ts";
+import { refusesFirstWrite } from "../../coordination/core/replicas/stand_ins.ts";
 import { remedyFor, tooFewReplicas } from "../../coordination/core/replicas/min_replicas.ts";
 import { memberOf, nameOf } from "../../coordination/core/state.ts";
 import { ClusterError } from "../../coordination/errors.ts";
@@ -112,7 +110,7 @@ export function causeOfStall({ state, local, monitor }: MemberContext, partition
   const down = members.filter(({ session }) => session === undefined).map(({ name }) => name);
   const awaitsDirectory = displaced !== undefined ||
     (leader !== undefined && storeGeneration === undefined &&
-      isOnStandInDirectory(state, partition));
+      refusesFirstWrite(state, partition));
   if (awaitsDirectory) {
     return [
       "noLeader",

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { isOnStandInDirectory } from "../../coordination/core/replicas/displaced.ts";
+import { refusesFirstWrite } from "../../coordination/core/replicas/stand_ins.ts";
 import { TICK_MS } from "../core/leader.ts";
 import type { Database } from "../database/database.ts";
 import { type LeaderHost, PartitionLeader } from "./partition_leader.ts";
@@ -65,7 +65,7 @@ export class Leaders {
     const { context } = this.#host;
     const mustWait = () =>
       this.#host.epochOf(partition) === epoch && !this.#host.hasData(partition) &&
-      isOnStandInDirectory(context.state, partition);
+      refusesFirstWrite(context.state, partition);
     if (mustWait()) {
       await context.until(() => !mustWait(), "wait for a directory").catch(() => {});
       if (mustWait()) return undefined;

@@ -1,6 +1,6 @@
 import type { Command, PartitionChange } from "../../coordination/core/commands.ts";
 import { hasFeature } from "../../coordination/core/features.ts";
-import { isOnStandInDirectory } from "../../coordination/core/replicas/displaced.ts";
+import { refusesFirstWrite } from "../../coordination/core/replicas/stand_ins.ts";
 import { hasLastEstablishedReplica } from "../../coordination/core/replicas/probation.ts";
 import type { MemberContext } from "../../coordination/member_context.ts";
 import type { Assignment } from "../core/messages.ts";
@@ -109,7 +109,7 @@ export class Proposals {
       else storedCount++;
     });
     if (storedCount < WIDEN_AT_PARTITIONS) return epochs;
-    const added = unstored.filter(([partition]) => !isOnStandInDirectory(state, partition));
+    const added = unstored.filter(([partition]) => !refusesFirstWrite(state, partition));
     return [...new Map([...added, ...epochs])];
   }
 

@@ -6,7 +6,7 @@
  */
 import { Envelope } from "../wire/methods.ts";
 import { hasFeature } from "../../coordination/core/features.ts";
-import { isOnStandInDirectory } from "../../coordination/core/replicas/displaced.ts";
+import { refusesFirstWrite } from "../../coordination/core/replicas/stand_ins.ts";
 import { type Callback, NoResponseError } from "../../../transport/rpc/method.ts";
 import { serviceNamespaceOf } from "../core/keys.ts";
 import type { ReplicaRequest, ReplicaResponse } from "../core/messages.ts";
@@ -152,7 +152,7 @@ export class Router {
     }
     const result = this.#emptyResultOf(operation);
     if (result !== undefined) return reply.resolve(result);
-    if (isOnStandInDirectory(this.#host.assignments.state, partition)) {
+    if (refusesFirstWrite(this.#host.assignments.state, partition)) {
       return reply.resolve(REFUSED.notLeader);
     }
     this.#host.proposals.markStored(partition, epoch).then(() => {

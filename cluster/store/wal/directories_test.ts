@@ -177,6 +177,23 @@ describe("members that start with empty directories", () => {
       assertEquals(cluster.health.reasons, []);
     });
 
+    it("nor does one that would need them for minReplicas", async () => {
+      const { world, disks, join } = withDisks({ minReplicas: 2, replicas: 2 });
+      const [voter] = await Promise.all([..."xyz"].map((name) => join(name, { weight: 0 })));
+      for (const name of "ab") await join(name);
+      await world.advance(10_000);
+      await voter.store("s").set("old", 1);
+      for (const name of "ab") world.crash(name), disks.delete(name);
+      await join("c");
+      await world.advance(5_000);
+      await Promise.all([..."ab"].map((name) => join(name)));
+      await world.advance(10_000);
+      const key = KEYS.find((key) =>
+        voter.partitions[voter.partition(key)].replicas.map(({ name }) => name).join() === "c"
+      );
+      await assertRefused(voter.store("s").set(key, 1), "noLeader", "former directories");
+    });
+
     it("until remove() has given up the last one", async () => {
       const { world, voter, key } = await sparse();
       let done = 0;
@@ -188,6 +205,71 @@ describe("members that start with empty directories", () => {
         await voter.remove(name);
       }
       await Promise.all(calls);
+    });
+  });
+
+  describe("receive no replica", () => {
+    /** Of "a", "b" and "c", those in `names` have restarted with empty directories. */
+    async function standingIn(names, replicas) {
+      const setup = await beside("abc", { replicas, partitions: 12 });
+      const { world, disks, join, voter } = setup;
+      const real = new Map(disks);
+      const restart = async (change) => {
+        for (const name of names) world.crash(name), change(name);
+        await Promise.all([...names].map((name) => join(name)));
+        await world.advance(10_000);
+      };
+      await restart((name) => disks.delete(name));
+      const held = () =>
+        voter.partitions.filter(({ id, replicas }) =>
+          KEYS.some((key) => voter.partition(key) === id) &&
+          replicas.some(({ name }) => names.includes(name))
+        ).length;
+      return { ...setup, held, goBack: () => restart((name) => disks.set(name, real.get(name))) };
+    }
+
+    it("from a drain that another member can serve", async () => {
+      const { voter, held, goBack } = await standingIn("c", 1);
+      await voter.drain("b");
+      assertEquals(held(), 0);
+      await goBack();
+      assertEquals([await read(voter), voter.health.reasons], [["old"], []]);
+    });
+
+    it("from a repair or a rebalance", async () => {
+      const { voter, held, goBack } = await standingIn("bc", 2);
+      assertEquals(held(), 0);
+      await goBack();
+      assertEquals([await read(voter), voter.health.reasons], [["old"], []]);
+    });
+
+    for (const end of ["their directories", "remove()"]) {
+      it(`from a drain that needs them, which says so and waits for ${end}`, async () => {
+        const { world, voter, held, goBack } = await standingIn("bc", 2);
+        let isDrained = false;
+        const drain = voter.drain("a").then(() => isDrained = true);
+        await world.advance(10_000);
+        assertEquals([isDrained, held()], [false, 0]);
+        assertMatch(reasons(voter), /the drain of "a" waits, as "b", "c" can take no replicas/);
+        if (end === "remove()") { for (const name of "bc") await voter.remove(name); }
+        else await goBack();
+        await drain;
+        const values = end === "remove()" ? ["old", undefined] : ["old"];
+        assertEquals([(await read(voter)).sort(), voter.health.reasons], [values, []]);
+      });
+    }
+
+    it("and a drain keeps the replicas that they would take", async () => {
+      const { world, join, voter, goBack } = await standingIn("bc", 2);
+      await join("d");
+      await world.advance(10_000);
+      const drain = voter.drain("a");
+      await world.advance(10_000);
+      const served = voter.partitions.filter(({ leader }) => leader !== undefined);
+      assertEquals([...new Set(served.map(({ replicas }) => replicas.length))], [2]);
+      assertMatch(reasons(voter), /the drain of "a" waits/);
+      await goBack();
+      await drain;
     });
   });
 

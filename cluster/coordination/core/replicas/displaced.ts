@@ -8,8 +8,6 @@
 import { listed } from "../../../../kit/pure/words.ts";
 import { hasFeature } from "../features.ts";
 import {
-  type DisplacedReplica,
-  hasOnlyDurableReplica,
   incarnationOf,
   type MemberId,
   memberNamed,
@@ -20,7 +18,6 @@ import {
   type Profile,
   type State,
 } from "../state.ts";
-import { replacedDirectories } from "./recovery.ts";
 
 /** The first incarnation that used a member's directory. */
 export function originOf({ id, origin }: Pick<MemberRecord, "id" | "origin">): number {
@@ -54,22 +51,6 @@ export function liveHoldersBeside(
 export function displacedIds({ partitions }: State, name: string): readonly MemberId[] {
   const ids = partitions.flatMap(({ displaced = [] }) => displaced.map(({ member }) => member));
   return [...new Set(ids)].filter((id) => nameOf(id) === name);
-}
-
-/**
- * Whether a partition has an in-sync replica on a member whose former directory is awaited. It then
- * takes no first write, which would be in a directory that the return of the former one replaces.
- */
-export function isOnStandInDirectory(state: State, partition: number): boolean {
-  const ids = state.partitions[partition]!.inSync.map(({ member }) => member);
-  const isNamesake = (former: DisplacedReplica) =>
-    ids.some((id) => nameOf(id) === nameOf(former.member));
-  // A member without a name has taken a new one, so only its address shows whom it replaces.
-  const isReplaced = ({ id: former, addr }: MemberRecord) =>
-    ids.some((id) => id !== former && memberOf(state, id)?.addr === addr) &&
-    hasOnlyDurableReplica(state, former);
-  return state.partitions.some(({ displaced }) => displaced?.some(isNamesake)) ||
-    replacedDirectories(state).some(isReplaced);
 }
 
 /** The sorted names of the members whose directories a partition without a live replica waits for. */

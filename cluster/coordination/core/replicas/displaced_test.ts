@@ -170,6 +170,34 @@ describe("a partition", () => {
   });
 });
 
+describe("a stand-in", () => {
+  it("receives only data that would end with the process of a leaving member", () => {
+    const log = stored("ab", "ab");
+    log.join("a~2", EMPTY);
+    remove(log, "b~1");
+    log.join("m~1", { protocols: [1, 8] });
+    const inSync = [{ member: "m~1", addedVersion: 1 }];
+    const partitions = [record(log), {
+      version: 1,
+      hasData: true,
+      storeGeneration: 1,
+      inSync,
+      lagging: [],
+    }];
+    const targets = (changes) => {
+      const members = log.state.members.map((one) =>
+        one.name === "m" ? { ...one, ...changes } : one
+      );
+      const { repairs, moves } = planOf({ ...log.state, members, partitions });
+      return [...repairs, ...moves].map(({ to }) => to);
+    };
+    const leaving = "permanently";
+    assertEquals([{}, { weight: 0 }, { leaving, ...DISK }, { leaving }].map(targets), [[], [], [], [
+      "a",
+    ]]);
+  });
+});
+
 describe("a displaced replica", () => {
   it("is given up by a removal, while its namesake runs", async () => {
     const log = stored("a", "a");

@@ -14,6 +14,7 @@ import {
 } from "../../placement/mod.ts";
 import type { Lead } from "../commands.ts";
 import { withDetours } from "./detours.ts";
+import { standInsOf, withoutStandIns } from "./stand_ins.ts";
 import {
   canReceive,
   type MemberId,
@@ -100,10 +101,14 @@ export function zoneLimitOf({ zoneLimits }: State, zone: string = ""): number {
   return zoneLimits?.find(([name]) => name === zone)?.[1] ?? Infinity;
 }
 
-/** The members as the planner sees them. */
+/** The members as the planner sees them. Stand-ins have no share, unless no other member can take it. */
 export function plannedMembers(state: State): readonly PlacementMember[] {
   const replicas = replicationFactor(state);
-  return placementMembers(withoutFailedProbation(state, replicas)).map((member) => ({
+  const standIns = standInsOf(state);
+  const hasOtherHost = state.members.some((one) => canHostReplicas(one) && !standIns.has(one.name));
+  const members = withoutFailedProbation(state, replicas)
+    .map((member) => hasOtherHost && standIns.has(member.name) ? { ...member, weight: 0 } : member);
+  return placementMembers(members).map((member) => ({
     ...member,
     maxReplicas: member.weight && member.weight * zoneLimitOf(state, member.zone),
   }));
@@ -124,7 +129,9 @@ export function planOf(state: State): Plan {
     minReplicas,
     current: state.partitions.map((record) => replicaSetOf(record, eligible)),
   });
-  return withoutDisplaced(state, withDetours(state, planned, hosts));
+  const standIns = standInsOf(state);
+  const routed = withDetours(state, planned, hosts.filter(({ name }) => !standIns.has(name)));
+  return withoutDisplaced(state, withoutStandIns(state, routed, standIns));
 }
 
 /** A partition that waits for displaced replicas is not lost, and gets no others. */
