@@ -13,6 +13,14 @@ const reads = (store, key = "x") =>
     Array.fromAsync(store.list()).then(({ length }) => length),
   ].map((read) => read.catch((error) => error.reason ?? error)));
 
+/** The values of `x` and `y` in a store, after a member's backup is restored into a new cluster. */
+async function backedUp(member, name) {
+  const backup = await new Response(member.backup()).blob();
+  const target = await withDisks().join("target");
+  await target.restore(backup.stream());
+  return await Promise.all([..."xy"].map((key) => target.store(name).get(key)));
+}
+
 /** One partition, led by `a`. `fill` fills disks while a write to `x` of the store `busy` is in flight. */
 async function cluster() {
   const { world, disks, join } = withDisks({ partitions: 1 });
@@ -88,6 +96,25 @@ describe("reads with full disks", () => {
   );
 });
 
+describe("a backup with full disks", () => {
+  it("has every acknowledged write, also if it is not committed", async () => {
+    const { world, disks, members, a } = await cluster();
+    await world.advance(1_200);
+    for (const name of "abc") disks.get(name).data.failure = "ENOSPC";
+    await a.store("busy").set("x", 2, { confirm: "leader" });
+    await world.advance(4_000);
+    assertEquals(await backedUp(members[1], "busy"), [2, 1]);
+  });
+
+  it("needs no commit of a new leader", async () => {
+    const { world, a, fill } = await cluster();
+    await fill("abc");
+    world.pause(a.leader("").name, 5_000);
+    await world.advance(7_000);
+    assertEquals(await backedUp(a, "busy"), [1, 1]);
+  });
+});
+
 describe("a restart of all members with full disks", () => {
   /** `meanwhile` runs while they are down. */
   async function restart({ world, disks, join }, meanwhile = () => {}) {
@@ -105,6 +132,7 @@ describe("a restart of all members with full disks", () => {
     const { members, members: [a], space } = await restart(setup);
     for (const one of members) assertEquals(await reads(one.store("idle")), [1, 1, 2]);
     await assertRefused(a.store("idle").set("y", 2), "diskFailed");
+    assertEquals(await backedUp(a, "idle"), [1, 1]);
     const named = a.health.reasons.map((reason) =>
       /^the disk of (.) takes no writes/.exec(reason)?.[1]
     );
@@ -126,6 +154,13 @@ describe("a restart of all members with full disks", () => {
       for (const one of members) {
         assertEquals(await one.store("idle").get("x").catch(({ reason }) => reason), expected);
       }
+      const backup = backedUp(members[0], "idle");
+      if (expected === 2) assertEquals(await backup, [2, 1]);
+      else {await assertRefused(
+          backup,
+          "diskFailed",
+          'disks of "a", "b", "c" accept no writes: free',
+        );}
     });
   }
 });

@@ -12,7 +12,7 @@ import { listed } from "../../../kit/pure/words.ts";
 import { StoppedError } from "../../../kit/stopped_error.ts";
 import { pause, within } from "../../../kit/scheduling/clock_waits.ts";
 import type { StoreContext } from "../../store/caller/member.ts";
-import type { Write } from "../../store/core/change.ts";
+import type { Change, Write } from "../../store/core/change.ts";
 import { storeNamespace } from "../../store/core/keys.ts";
 import type { PointInTime } from "../../store/core/point_in_time.ts";
 import type { PartitionLeader } from "../../store/server/partition_leader.ts";
@@ -76,6 +76,26 @@ export function assertNoDirectoryAwaited(state: State): void {
   );
 }
 
+/** The members whose failed disks keep a partition from committing. */
+function failedDisksOf(state: State, partition: number): readonly string[] {
+  return state.partitions[partition]!.inSync.flatMap(({ member }) => {
+    const { name, disk } = memberOf(state, member) ?? {};
+    return disk === "fails" ? name! : [];
+  });
+}
+
+function diskFailed(type: keyof Calls, partition: number, names: readonly string[]): ClusterError {
+  const action = type === "read"
+    ? `back up partition ${partition} as its last writes must first be committed, and`
+    : `restore partition ${partition} as`;
+  return new ClusterError(
+    "diskFailed",
+    `Cannot ${action} the disks of ${
+      listed(names.map((name) => `"${name}"`).sort(), ", ")
+    } accept no writes: free space on them, and try again`,
+  );
+}
+
 /** One member's side of both. */
 export class LeaderService {
   readonly formats: StoredFormats;
@@ -102,7 +122,7 @@ export class LeaderService {
     await Promise.allSettled(others.map(({ addr }) => rpc.request(addr, APPLIED, version)));
   }
 
-  /** Calls a partition's leader, wherever that is by now. @throws {ClusterError} `noLeader`. */
+  /** Calls a partition's leader, wherever that is by now. @throws {ClusterError} `noLeader`, `diskFailed`. */
   async call<T extends keyof Calls>(
     type: T,
     partition: number,
@@ -111,6 +131,7 @@ export class LeaderService {
   ): Promise<Calls[T][1]> {
     const { clock, rpc, local } = this.#context;
     const request = { type, partition, ...body } as LeaderRequest;
+    let unblockedMs = clock.now();
     for (const untilMs = clock.now() + TIMEOUT_MS; clock.now() < untilMs;) {
       signal?.throwIfAborted();
       if (this.#isClosed) throw new StoppedError("back up or restore");
@@ -125,6 +146,12 @@ export class LeaderService {
         // Local calls need no I/O, and must not keep the member from renewing its lease.
         await new Promise<void>((resolve) => this.#context.defer(resolve));
         return response as Calls[T][1];
+      }
+      // Within this time, a leader hands off or demotes a follower if that lets it commit again.
+      const failed = failedDisksOf(this.#context.state, partition);
+      if (failed.length === 0) unblockedMs = clock.now();
+      else if (clock.now() - unblockedMs >= local.timing.requestMs) {
+        throw diskFailed(type, partition, failed);
       }
       await pause(clock, RETRY_MS);
       // The sessions of the former members may have outlasted the start of the restore.
@@ -173,6 +200,13 @@ export class LeaderService {
       if (request.type !== "read") return request.type === "clear";
       return { ...EMPTY_PAGE, snapshot: "", index: 0, isLast: true } satisfies Page;
     }
+    if (request.type === "read" && failedDisksOf(this.#context.state, partition).length > 0) {
+      const leader = this.#isClosed ? undefined : data.completeLeader(partition);
+      if (leader === undefined) return null;
+      // Nothing commits, and an uncommitted write may have been acknowledged.
+      const { log } = leader.replica;
+      return this.#read(leader, request.after, () => log.after(log.commitIndex, Infinity));
+    }
     const leader = await data.settledLeader(partition, epoch);
     if (leader === undefined || !isCurrent() || this.#isClosed) return null;
     switch (request.type) {
@@ -209,7 +243,11 @@ export class LeaderService {
     }
   }
 
-  #read(leader: PartitionLeader, after: Calls["read"][0]["after"]): Page | null {
+  #read(
+    leader: PartitionLeader,
+    after: Calls["read"][0]["after"],
+    tail?: () => readonly Change[],
+  ): Page | null {
     const { requests, clock } = this.#context;
     let id = after?.snapshot ?? "";
     let snapshot = this.#snapshots.get(id);
@@ -219,7 +257,7 @@ export class LeaderService {
     if (snapshot === undefined || !isOpen || snapshot.index !== after!.index) {
       this.#endSnapshot(id);
       if (this.#snapshots.size >= MAX_SNAPSHOTS) return null;
-      const view = leader.replica.entries.openView();
+      const view = leader.replica.entries.openView(tail?.());
       snapshot = {
         leader,
         view,

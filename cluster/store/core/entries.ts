@@ -1,6 +1,6 @@
 import type { KeyHash } from "../table/hash.ts";
 import { Table } from "../table/table.ts";
-import { KEEP_VALUE, type Write } from "./change.ts";
+import { type Change, KEEP_VALUE, type Write } from "./change.ts";
 import { managedConsumerOf, NAMESPACE_RULES, orderBytesOf } from "./consumers.ts";
 import { isCollectionKey, isGrouped, namespaceOf } from "./keys.ts";
 import { KindSizes } from "./kind_sizes.ts";
@@ -122,8 +122,8 @@ export class Entries {
   }
 
   /** A view of the entries as they are now, until {@link closeView} or {@link clear}. */
-  openView(): PointInTime {
-    const view = new PointInTime(this, this.#hash);
+  openView(tail?: readonly Change[]): PointInTime {
+    const view = new PointInTime(this, this.#hash, tail);
     this.#views.add(view);
     return view;
   }

@@ -134,6 +134,11 @@ export class Leader<Caller> {
     return !this.isClosed && this.executor.isReady;
   }
 
+  /** Whether a late follower may still replace the values of this log, so that reads would flip. */
+  mayYield(nowMs: number): boolean {
+    return this.replicator.awaitsLateFollower(this.#firstIndex, nowMs);
+  }
+
   /** What other replicas are compared with. There is none while the log may still yield to another. */
   get history(): LeaderHistory | undefined {
     const { epoch, timelines, loadedEnd } = this.#replica;
@@ -184,6 +189,9 @@ export class Leader<Caller> {
     const { caller } = input;
     if (this.isClosed || !now.holdsLease) return this.#respond(caller, REFUSED.notLeader, 0);
     if (this.#replica.isUncompared) return this.#serveUncompared(input.type, caller);
+    if (input.type === "request" && this.mayYield(now.monotonicMs)) {
+      return this.#respond(caller, REFUSED.busy, 0);
+    }
     if (input.type === "request") return this.#execute(input, now);
     if (input.type === "barrier") {
       this.executor.hits.flush(now.monotonicMs);

@@ -1,6 +1,6 @@
 import type { KeyHash } from "../table/hash.ts";
 import { END_CURSOR, type Table } from "../table/table.ts";
-import { type Write, writeOf } from "./change.ts";
+import { type Change, expiresAtMsOf, KEEP_VALUE, type Write, writeOf } from "./change.ts";
 import { namespaceOf } from "./keys.ts";
 import type { Value } from "./operation.ts";
 import { hiddenIn } from "./tombstones.ts";
@@ -17,15 +17,25 @@ export class PointInTime {
   readonly #hash: KeyHash;
   /** The namespaces that are not completely read. The cursor is in the first. */
   readonly #namespaces: Set<string>;
-  readonly #oldValues = new Map<string, Value>();
+  readonly #oldValues = new Map<string, Pick<Value, "text" | "position" | "expiresAtMs">>();
   readonly #isHidden: ReturnType<typeof hiddenIn>;
   #cursor = 0;
 
-  constructor(entries: Entries, hash: KeyHash) {
+  /** @param tail Uncommitted changes, which the view shows as applied. */
+  constructor(entries: Entries, hash: KeyHash, tail: readonly Change[] = []) {
     this.#entries = entries;
     this.#hash = hash;
-    this.#isHidden = hiddenIn(entries);
+    this.#isHidden = hiddenIn(entries, tail);
     this.#namespaces = new Set(entries.tables.keys());
+    for (const change of tail) {
+      for (const write of change.writes) {
+        const [key, given] = write;
+        const { text, position } = given === KEEP_VALUE
+          ? this.#oldValues.get(key) ?? entries.peek(key)
+          : { text: given, position: change.position };
+        this.#oldValues.set(key, { text, position, expiresAtMs: expiresAtMsOf(write) });
+      }
+    }
   }
 
   get isDone(): boolean {

@@ -84,6 +84,8 @@ export class Replica {
   #fork: Fork | undefined;
   /** From this position on, the log is on another timeline than that leader's. */
   #foreignIndex = Infinity;
+  /** The epoch in which the log was compared after its load. */
+  #firstEpoch = 0;
   #lastWriteIndex = 0;
   #lastWriteEpoch = 0;
   #dirtyKeys: DirtyKeys | undefined;
@@ -112,6 +114,18 @@ export class Replica {
   markLoaded(): void {
     this.isUncompared = true;
     this.loadedEnd = this.log.markAt(this.log.lastIndex);
+  }
+
+  /** Notes that another in-sync replica has the same log, or that there is none. */
+  markCompared(epoch: number): void {
+    if (this.isUncompared) this.#firstEpoch = epoch;
+    this.isUncompared = false;
+  }
+
+  /** Whether nothing has committed since the log was loaded, so that a later log can still replace it. */
+  get isProvisional(): boolean {
+    const { log } = this;
+    return this.isUncompared || log.epochAt(log.commitIndex)! < this.#firstEpoch;
   }
 
   /** Whether the log is a prefix of that of an epoch's leader, with all that was committed when it last checked. */
@@ -240,7 +254,7 @@ export class Replica {
     this.#endQuiet();
     this.isComplete = this.isUncompared = this.mayBeOutdated = false;
     this.loadedEnd = undefined;
-    this.#checkedEpoch = this.comparedEpoch = 0;
+    this.#checkedEpoch = this.comparedEpoch = this.#firstEpoch = 0;
     this.#forgetHistoryFrom(0);
     this.#wrote(from);
     this.#dirtyKeys = undefined;
@@ -325,7 +339,7 @@ export class Replica {
   #compare(epoch: number, matchIndex: number): void {
     const { log } = this;
     if (this.#checkedEpoch === epoch && log.epochAt(matchIndex) === epoch) {
-      this.isUncompared = false;
+      this.markCompared(epoch);
     }
     this.loadedEnd = this.isUncompared ? log.markAt(log.lastIndex) : undefined;
   }

@@ -81,6 +81,21 @@ export class Replicator {
     return index;
   }
 
+  /**
+   * Whether an in-sync follower has yet to accept a provisional log up to a position. Its disk may
+   * bring later writes, to which this leader would yield. One that can neither respond nor be demoted
+   * is not awaited, since that wait would have no end.
+   */
+  awaitsLateFollower(index: number, nowMs: number): boolean {
+    if (!this.#replica.isProvisional) return false;
+    for (const follower of this.#followers.all) {
+      if (follower.state !== "inSync" || follower.matchIndex >= index) continue;
+      const isOverdue = nowMs - (follower.waitingSinceMs ?? nowMs) > this.#ackTimeoutMs;
+      if (!(follower.isDown || isOverdue) || this.#mayDemote(follower)) return true;
+    }
+    return false;
+  }
+
   /** The timeline that would begin at the end of the log, if the assignment permits one. */
   get nextTimeline(): Timeline | undefined {
     const { epoch, timelineSource } = this.assignment;
@@ -228,7 +243,7 @@ export class Replicator {
   #endComparison(): void {
     const replica = this.#replica;
     assert(replica.isUncompared, "an epoch has one first change");
-    replica.isUncompared = false;
+    replica.markCompared(this.assignment.epoch);
     replica.put(this.#firstChange());
     for (const follower of this.#followers.all) follower.resume();
   }
@@ -314,7 +329,6 @@ export class Replicator {
   /** Demotes followers that missed the acknowledgement deadline. */
   #checkFollowers(nowMs: number): void {
     if (this.#replica.isUncompared) return;
-    const { inSync, down, minInSync } = this.assignment;
     for (const follower of this.#followers.all) {
       if (follower.waitingSinceMs === undefined) continue;
       // A member that is down has been unreachable for a lease already, or has closed. After a
@@ -322,10 +336,15 @@ export class Replicator {
       const isOverdue = follower.isDown && this.#replica.loadedEnd === undefined;
       if (nowMs - follower.waitingSinceMs <= this.#ackTimeoutMs && !isOverdue) continue;
       if (follower.state === "inSync") {
-        const remaining = inSync.filter((id) => id !== follower.id && !down.includes(id));
-        if (remaining.length >= minInSync) this.#propose("demote", follower);
+        if (this.#mayDemote(follower)) this.#propose("demote", follower);
       } else if (follower.state === "promoting") this.#propose("invalidate", follower);
     }
+  }
+
+  #mayDemote(follower: Progress): boolean {
+    const { inSync, down, minInSync } = this.assignment;
+    const remaining = inSync.filter((id) => id !== follower.id && !down.includes(id));
+    return remaining.length >= minInSync;
   }
 
   /** Never empties a replica that is in sync, or may be by now. */

@@ -5,7 +5,7 @@
  *
  * @module
  */
-import type { Write } from "./change.ts";
+import type { Change, Write } from "./change.ts";
 import { TOMBSTONES } from "./keys.ts";
 import type { Value } from "./operation.ts";
 
@@ -42,11 +42,20 @@ export function* pagesOfGroup(
   return page;
 }
 
-/** Returns a test for the entries that the present tombstones hide. Later writes do not affect it. */
-export function hiddenIn(entries: Entries): (key: string, position: number) => boolean {
+/** Returns a test for the entries that the present tombstones hide, and those of `tail`. Later writes do not affect it. */
+export function hiddenIn(
+  entries: Entries,
+  tail: readonly Change[] = [],
+): (key: string, position: number) => boolean {
   const indexes = new Map<string, number>();
   for (const key of entries.groups.get(TOMBSTONES) ?? []) {
     indexes.set(key.slice(TOMBSTONES.length), entries.peek(key).position);
+  }
+  for (const { position, writes } of tail) {
+    for (const [key, text] of writes) {
+      if (text === null || !key.startsWith(TOMBSTONES)) continue;
+      indexes.set(key.slice(TOMBSTONES.length), position);
+    }
   }
   if (indexes.size === 0) return () => false;
   return (key, position) => position < (indexes.get(key.slice(0, key.indexOf("\0", 1) + 1)) ?? 0);

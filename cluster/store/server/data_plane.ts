@@ -244,6 +244,11 @@ export class DataPlane implements LeadersHost, RouterHost {
     return this.#leaders.settled(partition, epoch);
   }
 
+  /** A partition's leader, if its log has every acknowledged write. It waits for no commit. */
+  completeLeader(partition: number): PartitionLeader | undefined {
+    return this.#router.completeLeader(partition);
+  }
+
   /** Sends an operation to the partition's current leader, once. The callback may be called at once. */
   route(partition: number, body: Operation, callback: Callback<Result>): void {
     if (body.ttlMs > 0) this.#hasSentTtl = true;

@@ -47,19 +47,37 @@ export class FullDiskReads {
 
   /** The result of an operation on an uncompared leader; `undefined` if the usual comparison can end. */
   serve(partition: number, leader: PartitionLeader, operation: Operation): Result | undefined {
-    const { context, epochOf, expiryClock } = this.#host;
+    const { expiryClock } = this.#host;
+    const keys = this.#comparedKeys(partition, leader);
+    if (keys === undefined) return undefined;
+    if (keys === null) return REFUSED.diskFailed;
+    const expiryMs = expiryClock.isChecked ? expiryClock.wallMs : Number.MAX_VALUE;
+    return readCompared(leader.core.tail, keys, operation, { expiryMs });
+  }
+
+  /** Whether a leader's log, with its uncommitted changes, is known to have every acknowledged write. */
+  hasAllWrites(partition: number, leader: PartitionLeader): boolean {
+    const { core, replica, epoch } = leader;
+    if (replica.isUncompared) return this.#comparedKeys(partition, leader)?.size === 0;
+    return !core.isClosed && !core.mayYield(this.#host.context.clock.now()) && replica.isComplete &&
+      replica.epoch === epoch &&
+      this.#host.epochOf(partition) === epoch;
+  }
+
+  /** The keys in the followers' tails; `null` until they have reported, and `undefined` if they need not. */
+  #comparedKeys(
+    partition: number,
+    leader: PartitionLeader,
+  ): ReadonlySet<string> | null | undefined {
+    const { context, epochOf } = this.#host;
     const { core, replica, epoch } = leader;
     if (core.isClosed || replica.epoch !== epoch || epochOf(partition) !== epoch) return undefined;
     const followers = this.#liveFollowers(partition);
     if (followers.length === 0 || followers.some(({ disk }) => disk !== "fails")) return undefined;
     if (!hasFeature(context.state, "readComparison")) return undefined;
     const keys = this.#followerKeys.get(leader);
-    if (keys === undefined) {
-      this.#compare(partition, leader, followers).catch(context.fail);
-      return REFUSED.diskFailed;
-    }
-    const expiryMs = expiryClock.isChecked ? expiryClock.wallMs : Number.MAX_VALUE;
-    return readCompared(core.tail, keys, operation, { expiryMs });
+    if (keys === undefined) this.#compare(partition, leader, followers).catch(context.fail);
+    return keys ?? null;
   }
 
   #liveFollowers(partition: number): readonly MemberRecord[] {

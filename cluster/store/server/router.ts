@@ -104,6 +104,12 @@ export class Router {
     this.#host.peers.execute(leader.addr, request, callback);
   }
 
+  /** A partition's leader, if its log has every acknowledged write. It waits for no commit. */
+  completeLeader(partition: number): PartitionLeader | undefined {
+    const leader = this.#leaders.get(partition);
+    return leader && this.#fullDiskReads.hasAllWrites(partition, leader) ? leader : undefined;
+  }
+
   /** Refuses further replication requests. */
   close(): void {
     this.#isClosed = true;

@@ -60,6 +60,30 @@ describe("an intact member that meets two restored ones", () => {
   }
 });
 
+describe("reads from two restored members", () => {
+  for (const [lateMs, value] of [[0, "paid"], [20_000, "open"]]) {
+    it(`return only "${value}" if the intact one starts ${lateMs} ms after their comparison`, async () => {
+      const { world, disks, join, members } = await three();
+      const restores = [..."ab"].map((name) => disks.get(name).snapshot());
+      await write(members[0], "paid");
+      await world.advance(2_000);
+      for (const name of "abc") world.crash(name);
+      for (const restore of restores) restore();
+      const [a] = await Promise.all([join("a"), join("b")]);
+      const first = read(a);
+      const { replicas } = runtimeOf(a).persistence;
+      while (replicas.all.values().some(({ replica }) => replica.isUncompared)) {
+        await world.advance(50);
+      }
+      await world.advance(lateMs);
+      await join("c");
+      await world.advance(20_000);
+      assertEquals([await first, await read(a)], [all(value), all(value)]);
+      assertEquals(await dataAside(disks.get("c")), value === "paid" ? [] : ["data-1"]);
+    });
+  }
+});
+
 describe("a replica that was cut off while its peers went back in time", () => {
   it("begins a timeline, so that a later replica does not take its history for its own", async () => {
     const { world, disks, join } = withDisks({ replicas: 2, minReplicas: 1, partitions: 1 });

@@ -58,14 +58,48 @@ describe("an uncompared leader", () => {
     assertEquals(settled.map(({ type }) => type), ["done"]);
   });
 
-  it("serves once one in-sync follower has accepted its log", () => {
+  it("serves once one in-sync follower has accepted its log, if the other is down and cannot be demoted", () => {
     for (const follower of [loaded(3, 1), running(3), loaded(1), loaded(0)]) {
       const replica = loaded(3);
-      const leader = lead(replica);
+      const leader = lead(replica, { minInSync: 3, down: ["c"] });
       meet(leader, "b", follower);
       assertEquals([read(leader), follower.isUncompared], [["3"], false]);
       assertEquals(replica.log.at(4), follower.log.at(4));
       assertEquals([replica.log.lastIndex, replica.log.at(4).timeMs], [4, 3_000]);
+    }
+  });
+
+  it("otherwise serves once each other has accepted it too, or is demoted", () => {
+    const demote = (leader) => {
+      const assignment = { ...leader.core.replicator.assignment, version: 2, inSync: ["a", "b"] };
+      leader.step({ type: "assignment", assignment });
+    };
+    for (const end of [demote, (leader) => meet(leader, "c", loaded(3))]) {
+      const leader = lead(loaded(3));
+      meet(leader, "b", loaded(3));
+      assertEquals(read(leader), ["busy"]);
+      end(leader);
+      assertEquals(read(leader), ["3"]);
+    }
+  });
+
+  it("waits for a running follower that it cannot demote only while that may respond", () => {
+    for (const [follower, expected] of [[DOWN, "3"], [loaded(5), "busy"]]) {
+      const leader = lead(loaded(3), { minInSync: 3 });
+      meet(leader, "b", loaded(3));
+      meet(leader, "c", follower);
+      assertEquals(read(leader), ["busy"]);
+      leader.nowMs = 60_000;
+      meet(leader, "c", follower);
+      assertEquals(read(leader), [expected]);
+    }
+  });
+
+  it("passes that wait on to a successor, unless it has committed", () => {
+    for (const [inSync, expected] of [[["a", "b", "c"], "busy"], [["a", "b"], "3"]]) {
+      const follower = loaded(3);
+      meet(lead(loaded(3), { inSync }), "b", follower);
+      assertEquals(read(lead(follower, { leader: "b", epoch: 10 })), [expected]);
     }
   });
 
