@@ -90,7 +90,7 @@ const DEFINITIONS = {
     options: ["prefix", ...SECRET_OPTIONS],
   },
   stores: {
-    help: "show stores, object kinds and each member's memory",
+    help: "show stores, lists, sets, object kinds and each member's memory",
     options: ["prefix", ...SECRET_OPTIONS],
   },
   policies: {
@@ -114,7 +114,7 @@ const DEFINITIONS = {
     options: ["prefix", "limit", ...SECRET_OPTIONS],
   },
   clear: {
-    help: "delete all data under a name; types: store, queue, bullmq, kind",
+    help: "delete all data under a name; types: store, lists, sets, queue, bullmq, kind",
     argument: "TYPE NAME",
     options: ["yes", ...SECRET_OPTIONS],
   },

@@ -6,6 +6,7 @@ import { tmpdir } from "node:os";
 import { after, before, describe, it } from "node:test";
 import { bullmqBackend } from "../adapters/bullmq.ts";
 import { Cluster } from "../cluster/mod.ts";
+import { lists, sets } from "../cluster/services/collections/mod.ts";
 import { queue } from "../cluster/services/messaging.ts";
 import { raft } from "../mod.ts";
 import { exclusive, objects, once } from "../cluster/services/objects/mod.ts";
@@ -89,6 +90,59 @@ describe("the operator's commands", needs("net", "read", "write", "run", "env", 
       (await run(0, cluster, ["status", "--wait"])).out,
       "1 store and 0 queues have a policy",
     );
+  });
+
+  it("show lists and sets apart from a store of their name, and clear them", SLOW, async () => {
+    await using cluster = await join({ secret: "s" });
+    const [list, set] = [lists(cluster, "x", { maxBytes: 2 ** 20 }), sets(cluster, "x")];
+    await cluster.store("x").set("k", 1);
+    await set.add("k", ["a"]);
+    await list.push("small", [1]);
+    await list.push("large", Array(100).fill(1));
+    const [{ out }, open, policies] = await Promise.all([
+      run(0, cluster, ["stores", "--prefix", "x"]),
+      run(0, cluster, ["stores", "--json"], ""),
+      run(0, cluster, ["policies"]),
+    ]);
+    assertMatch(
+      out,
+      /\nx +lists +[\d.]+ KiB +0 +2 +0 +1(\.0)? MiB per member\nx +sets .* 0 +1 +0\n/,
+    );
+    const json = JSON.parse(open.out);
+    assertEquals(
+      [json.stores, json.lists, json.sets].map((rows) => rows.map((row) => [row.name, row.writes])),
+      [[["x", 1]], [["x", 2]], [["x", 1]]],
+    );
+    assertMatch(policies.out, /\nlists +x +in use /);
+    for (
+      const [path, expected] of [
+        ["/", "<h2>Lists and sets</h2>"],
+        ["/cluster/status", '"sets":[{"name":"x"'],
+        ["/metrics", 'clusterkit_store_limit_bytes{store="x",collection="lists"} 1048576'],
+        ["/metrics", 'clusterkit_store_entries{store="x"} 1\n'],
+      ]
+    ) {
+      const headers = { accept: "text/html" };
+      const text = await (await fetch(`http://${cluster.self.addr}${path}`, { headers })).text();
+      assertStringIncludes(text, expected);
+      assert(!text.includes("\x01") && !text.includes("\\u0001"), path);
+    }
+
+    const [cleared, missing] = await Promise.all([
+      run(0, cluster, ["clear", "lists", "x", "--yes"]),
+      run(1, cluster, ["clear", "sets", "y", "--yes"]),
+    ]);
+    assertEquals(cleared.out, 'Cleared the lists "x".\n');
+    assertStringIncludes(missing.err, 'there are no sets "y"');
+    assertEquals([await list.size("small"), await list.size("large"), await set.size("k")], [
+      0,
+      0,
+      1,
+    ]);
+    await run(0, cluster, ["clear", "sets", "x", "--yes"]);
+    assertEquals([await set.size("k"), await cluster.store("x").get("k")], [0, 1]);
+    // A policy is in use until the items of the large list have been swept.
+    await run(0, cluster, ["policies", "drop", "lists", "x"]);
   });
 
   it("list and pause queues, and show, retry and remove failed tasks", SLOW, async () => {

@@ -15,26 +15,34 @@ import { Operator } from "../member_connection.ts";
 import { note, print, printable, printJson } from "../terminal.ts";
 import { inventoryOf, noteMissing } from "./inventory.ts";
 
-/** `clear store|queue|bullmq|kind NAME`. */
+/** `clear store|lists|sets|queue|bullmq|kind NAME`. */
 export async function clear(invocation: Invocation): Promise<Outcome> {
   const [, word, name = ""] = invocation.words;
   const target = CLEAR_TARGETS.find((one) => one === word);
   if (target === undefined) {
-    throw new Failure("usage", `the type must be store, queue, bullmq or kind, not ${shown(word)}`);
+    throw new Failure(
+      "usage",
+      `the type must be store, lists, sets, queue, bullmq or kind, not ${shown(word)}`,
+    );
   }
   const operator = await Operator.of(invocation, Infinity);
   const subject = `${target === "bullmq" ? "BullMQ queue" : target} ${shown(name)}`;
+  const isPlural = target === "lists" || target === "sets";
   const inventory = await inventoryOf(invocation, name);
   noteMissing(inventory.missing);
   const contents = contentsOf(inventory, target, name);
   if (contents === undefined) {
     throw new Failure(
       "failed",
-      `there is no ${subject}: the commands stores and queues list the names`,
+      `there ${
+        isPlural ? "are" : "is"
+      } no ${subject}: the commands stores and queues list the names`,
     );
   }
-  note([printable(`In ${operator.subject}, the ${subject} has ${contents}.`)]);
-  await confirm(invocation, "Delete its data permanently?");
+  note([
+    printable(`In ${operator.subject}, the ${subject} ${isPlural ? "have" : "has"} ${contents}.`),
+  ]);
+  await confirm(invocation, `Delete ${isPlural ? "their" : "its"} data permanently?`);
   await operator.result({ type: "clear", target, name });
   if (invocation.has("json")) printJson({ cleared: target, name });
   else print([printable(`Cleared the ${subject}.`)]);
@@ -47,6 +55,11 @@ function contentsOf(inventory: Inventory, target: ClearTarget, name: string): st
     case "store": {
       const store = inventory.stores.find(isNamed);
       return store && `${counted(store.entries, "entry", "entries")} (${size(store.bytes)})`;
+    }
+    case "lists":
+    case "sets": {
+      const row = inventory[target]?.find(isNamed);
+      return row && `${size(row.bytes)} of data`;
     }
     case "kind": {
       const kind = inventory.kinds.find(isNamed);

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { CLEAR_TARGETS } from "../requests.ts";
+import { CLEAR_TARGETS, POLICY_TYPES } from "../requests.ts";
 import { shown } from "../../kit/pure/words.ts";
 import { Failure, type Outcome } from "../failure.ts";
 import { COMMANDS, OPTIONS, PROGRAM } from "../grammar.ts";
@@ -77,8 +77,9 @@ async function candidates(
     : name === "policies"
     ? `DROP OWNER ${rest[1]?.toUpperCase()}`
     : SIGNATURES.get(name) ?? command?.argument;
-  const names = async (list: "jobs" | "stores" | "kinds" | "queues" | "bullmqQueues") =>
-    (await new Remote(invocation).status()).inventory?.[list]?.map((one) => one.name) ?? [];
+  const names = async (
+    list: "jobs" | "stores" | "lists" | "sets" | "kinds" | "queues" | "bullmqQueues",
+  ) => (await new Remote(invocation).status()).inventory?.[list]?.map((one) => one.name) ?? [];
   switch (OPTIONS[previous]?.value ?? signature?.split(" ")[rest.length]) {
     case "VERB":
       return name === "jobs"
@@ -95,9 +96,13 @@ async function candidates(
     case "DROP":
       return ["drop"];
     case "OWNER":
-      return ["store", "queue"];
+      return POLICY_TYPES;
     case "STORE":
       return await names("stores");
+    case "LISTS":
+      return await names("lists");
+    case "SETS":
+      return await names("sets");
     case "KIND":
       return await names("kinds");
     case "COMMAND":

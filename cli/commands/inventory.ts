@@ -4,6 +4,7 @@
  * @module
  */
 import {
+  collectionsOf,
   type HolderStatus,
   type Inventory,
   MAX_LISTED,
@@ -35,7 +36,16 @@ import { Remote } from "../remote.ts";
 import { hasSecret } from "../state_dir.ts";
 import { type Cell, note, print, printable, printJson, table } from "../terminal.ts";
 
-type List = "jobs" | "locks" | "singletons" | "stores" | "kinds" | "queues" | "bullmqQueues";
+type List =
+  | "jobs"
+  | "locks"
+  | "singletons"
+  | "stores"
+  | "lists"
+  | "sets"
+  | "kinds"
+  | "queues"
+  | "bullmqQueues";
 
 /** `jobs`, `jobs show NAME` and `jobs run NAME`. */
 export async function jobs(invocation: Invocation): Promise<Outcome> {
@@ -171,6 +181,18 @@ export async function stores(invocation: Invocation): Promise<Outcome> {
       ]),
     ),
     table(
+      ["COLLECTIONS", "TYPE", "SIZE", "READS", "WRITES", "FAILURES", "POLICY"],
+      collectionsOf(inventory).map((row) => [
+        row.name,
+        row.type,
+        size(row.bytes),
+        row.reads,
+        row.writes,
+        row.failures,
+        policyOf(row),
+      ]),
+    ),
+    table(
       ["OBJECT KIND", "LIVE", "EVENTS", "MEMBERS", "STORED", "ALARMS", "SIZE"],
       inventory.kinds.map((kind) => [
         kind.name,
@@ -207,7 +229,7 @@ export async function stores(invocation: Invocation): Promise<Outcome> {
       ]),
     ),
   ];
-  return report(invocation, inventory, ["stores", "kinds", "memory"], tables, "");
+  return report(invocation, inventory, ["stores", "lists", "sets", "kinds", "memory"], tables, "");
 }
 
 async function detailedInventory(
@@ -240,11 +262,13 @@ export async function inventoryOf(
   }
   const selected = <T extends { readonly name: string }>(rows: readonly T[]) =>
     rows.filter(({ name }) => name.startsWith(prefix));
-  const { jobs, stores, kinds, queues, bullmqQueues } = inventory;
+  const { jobs, stores, lists, sets, kinds, queues, bullmqQueues } = inventory;
   return {
     ...inventory,
     jobs: selected(jobs),
     stores: selected(stores),
+    lists: lists && selected(lists),
+    sets: sets && selected(sets),
     kinds: selected(kinds),
     queues: selected(queues),
     bullmqQueues: bullmqQueues && selectBullmqQueues(bullmqQueues, prefix),

@@ -10,6 +10,7 @@ import { Failure, type Outcome } from "../failure.ts";
 import { PROGRAM } from "../grammar.ts";
 import type { Invocation } from "../invocation.ts";
 import { Operator } from "../member_connection.ts";
+import { POLICY_TYPES } from "../requests.ts";
 import { print, printable, printJson, table } from "../terminal.ts";
 
 const KEPT = {
@@ -19,14 +20,15 @@ const KEPT = {
   earlierRelease: "declared by an earlier release",
 };
 
-/** `policies` and `policies drop store|queue NAME`. */
+/** `policies` and `policies drop store|lists|sets|queue NAME`. */
 export async function policies(invocation: Invocation): Promise<Outcome> {
-  const [, verb, type, name, ...surplus] = invocation.words;
+  const [, verb, word, name, ...surplus] = invocation.words;
+  const type = POLICY_TYPES.find((one) => one === word);
   if (verb === undefined) return await list(invocation);
-  if (verb !== "drop" || (type !== "store" && type !== "queue") || !name || surplus.length > 0) {
+  if (verb !== "drop" || type === undefined || !name || surplus.length > 0) {
     throw new Failure(
       "usage",
-      `policies takes nothing, drop store NAME or drop queue NAME: see ${PROGRAM} policies --help`,
+      `policies takes nothing, or drop store|lists|sets|queue NAME: see ${PROGRAM} policies --help`,
     );
   }
   const operator = await Operator.of(invocation);

@@ -19,7 +19,7 @@ export interface HolderStatus {
   readonly waiters: readonly { readonly member: string; readonly count: number }[];
 }
 
-/** One store. The counters are sums over the members' lifetimes. */
+/** One store, or the lists or sets of one name. The counters are sums over the members' lifetimes. */
 export interface StoreStatus {
   readonly name: string;
   /** Without replicas, and with expired entries that are not deleted yet. */
@@ -129,6 +129,10 @@ export interface Inventory {
   readonly singletons?: readonly HolderStatus[] | undefined;
   /** The largest first. */
   readonly stores: readonly StoreStatus[];
+  /** The lists of each name, the largest first. It is absent if there are none. */
+  readonly lists?: readonly StoreStatus[] | undefined;
+  /** The sets of each name, the largest first. It is absent if there are none. */
+  readonly sets?: readonly StoreStatus[] | undefined;
   readonly kinds: readonly KindStatus[];
   /** Those that need attention first. */
   readonly queues: readonly QueueStatus[];
@@ -166,6 +170,15 @@ export function selectBullmqQueues(
   prefix: string,
 ): readonly BullmqQueueStatus[] {
   return queues.filter((one) => one.name.startsWith(prefix) || bareNameOf(one).startsWith(prefix));
+}
+
+/** Returns the rows of lists and of sets together, the largest first. */
+export function collectionsOf(
+  inventory: Inventory,
+): readonly (StoreStatus & { readonly type: "lists" | "sets" })[] {
+  return (["lists", "sets"] as const)
+    .flatMap((type) => inventory[type]?.map((row) => ({ ...row, type })) ?? [])
+    .sort((a, b) => b.bytes - a.bytes);
 }
 
 /** The largest {@link InventoryQuery.limit}. */

@@ -19,6 +19,8 @@ import {
 } from "./inventory.ts";
 import { isFailing, isUnserved, workersToneOf } from "./inventory_words.ts";
 
+type StoreList = "stores" | "lists" | "sets";
+
 const STORE_COUNTERS = [
   "entries",
   "bytes",
@@ -56,6 +58,8 @@ const HOLDERS = optional(list(record({
   waiters: list(record({ member: text, count: number })),
 })));
 
+const STORES = list(record({ name: text, ...numbers(STORE_COUNTERS), maxBytes: optional(number) }));
+
 const INVENTORY = record({
   jobs: list(record({
     name: text,
@@ -76,7 +80,9 @@ const INVENTORY = record({
   counts: record(numbers(COUNTS)),
   locks: HOLDERS,
   singletons: HOLDERS,
-  stores: list(record({ name: text, ...numbers(STORE_COUNTERS), maxBytes: optional(number) })),
+  stores: STORES,
+  lists: optional(STORES),
+  sets: optional(STORES),
   kinds: list(
     record({ name: text, ...numbers(KIND_COUNTERS), ...numbers(KIND_SIZES, optional(number)) }),
   ),
@@ -131,7 +137,7 @@ export function mergeInventories(
 ): Inventory {
   const truncated = new Set(parts.flatMap((part) => part.truncated));
   function merged<T extends { readonly name: string }>(
-    field: "jobs" | "locks" | "singletons" | "stores" | "kinds" | "queues" | "bullmqQueues",
+    field: "jobs" | "locks" | "singletons" | StoreList | "kinds" | "queues" | "bullmqQueues",
     combine: (rows: readonly T[]) => T,
     rankOf: (row: T) => number,
   ): readonly T[] {
@@ -142,6 +148,8 @@ export function mergeInventories(
     return rows.sort((a, b) => rankOf(a) - rankOf(b) || compareNames(a.name, b.name)).slice(0, max);
   }
   type Row<K extends "stores" | "kinds"> = Inventory[K][number];
+  const mergedStores = (field: StoreList) =>
+    merged<Row<"stores">>(field, (rows) => sum(rows, STORE_COUNTERS), ({ bytes }) => -bytes);
   return {
     jobs: merged<JobStatus>("jobs", (rows) => rows[0]!, urgencyOf),
     counts: sum(parts.map(({ counts }) => counts), COUNTS),
@@ -149,11 +157,9 @@ export function mergeInventories(
       locks: merged("locks", combineHolders, ({ sinceMs = Number.MAX_VALUE }) => sinceMs),
       singletons: merged("singletons", combineSingletons, () => 0),
     }),
-    stores: merged<Row<"stores">>(
-      "stores",
-      (rows) => sum(rows, STORE_COUNTERS),
-      ({ bytes }) => -bytes,
-    ),
+    stores: mergedStores("stores"),
+    ...(parts.some(({ lists }) => lists?.length) && { lists: mergedStores("lists") }),
+    ...(parts.some(({ sets }) => sets?.length) && { sets: mergedStores("sets") }),
     kinds: merged<Row<"kinds">>(
       "kinds",
       (rows) => sum(rows, [...KIND_COUNTERS, ...KIND_SIZES]),

@@ -71,6 +71,7 @@ ${card("jobs")}
 ${card("queues")}
 ${card("bullmq")}
 <div class="columns">${card("stores")}${card("locks")}${card("kinds")}</div>
+${card("collections")}
 ${card("database")}
 ${card("members")}
 <div class="columns">${card("partitions")}${card("moves")}${card("events")}</div>

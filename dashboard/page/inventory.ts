@@ -6,6 +6,7 @@
 import type { JobStatus, RunStatus } from "../../kit/pure/job_status.ts";
 import { BULLMQ_STATES } from "../../kit/pure/bullmq_status.ts";
 import {
+  collectionsOf,
   type HolderStatus,
   type Inventory,
   type MemoryStatus,
@@ -50,14 +51,16 @@ export function inventorySections(
   const when = (isUsed: unknown, render: (inventory: Inventory, nowMs: number) => Markup) =>
     inventory && isUsed ? render(inventory, atMs) : "";
   const hasStores = inventory?.stores.length;
+  const hasCollections = inventory?.lists?.length || inventory?.sets?.length;
   return {
-    rate: when(hasStores, ({ traffic }) => ratePlot(traffic)),
-    latency: when(hasStores, ({ traffic }) => latencyPlot(traffic)),
+    rate: when(hasStores || hasCollections, ({ traffic }) => ratePlot(traffic)),
+    latency: when(hasStores || hasCollections, ({ traffic }) => latencyPlot(traffic)),
     memory: when(hasStores || inventory?.memory.some(({ dataBytes }) => dataBytes > 0), memory),
     jobs: when(inventory?.jobs.length, jobs),
     queues: when(inventory?.queues.length, queues),
     bullmq: when(inventory?.bullmqQueues?.length, bullmq),
     stores: when(hasStores, stores),
+    collections: when(hasCollections, collections),
     locks: when(Object.values(inventory?.counts ?? {}).some(Boolean), locks),
     kinds: when(inventory?.kinds.length, kinds),
     database: when(inventory?.memory.some(({ database }) => database), database),
@@ -208,6 +211,20 @@ ${
       facts(["Store", "Entries", "Size", "Hit rate", "Evictions", "Failures"], rows),
     )
   }`;
+}
+
+function collections(inventory: Inventory): Markup {
+  const rows = collectionsOf(inventory).map((row) => [
+    markup`<b>${row.name}</b> <small>${policyOf(row)}</small>`,
+    row.type,
+    size(row.bytes),
+    compact(row.reads),
+    compact(row.writes),
+    compact(row.failures),
+  ]);
+  const titles = ["Name", "Type", "Size", "Reads", "Writes", "Failures"];
+  return markup`${head("Lists and sets", inventory, ["lists", "sets"])}
+${scrolling("Lists and sets", facts(titles, rows))}`;
 }
 
 function kinds(inventory: Inventory): Markup {

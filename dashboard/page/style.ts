@@ -133,7 +133,7 @@ const INVENTORY = `
 #rate, #latency { display: flex; flex-direction: column }
 #rate:empty, #latency:empty { display: none }
 #rate h2, #latency h2 { width: 100% }
-#stores th small { display: block }
+:is(#stores, #collections) th small { display: block }
 .legend b { color: var(--text) }
 svg { flex: 1 0 84px; width: 100%; height: 84px; overflow: visible; border-block: 1px solid var(--line) }
 path { fill: none; stroke: currentColor; stroke-width: 2; stroke-linecap: round; stroke-linejoin: round; vector-effect: non-scaling-stroke }
@@ -160,8 +160,8 @@ path { fill: none; stroke: currentColor; stroke-width: 2; stroke-linecap: round;
 .marks { display: flex; gap: 2px }
 .marks i { width: 16px; height: 16px; background: color-mix(in srgb, currentColor 16%, var(--card)) }
 .facts td { font-variant-numeric: tabular-nums }
-#stores td, #kinds td, #queues td, #bullmq td, #locks [data-label=since] { white-space: nowrap }
-:is(#stores, #kinds, #queues, #bullmq) tr > :not(:first-child) { text-align: right }
+#stores td, #collections td, #kinds td, #queues td, #bullmq td, #locks [data-label=since] { white-space: nowrap }
+:is(#stores, #collections, #kinds, #queues, #bullmq) tr > :not(:first-child) { text-align: right }
 #queues details, #queues > p { padding-top: 6px }
 #queues pre { margin: 6px 0 0; padding-left: 12px; border-left: 2px solid var(--line); font-size: .75rem; white-space: pre-wrap; overflow-wrap: anywhere }
 #stores { flex: 4 1 31rem }

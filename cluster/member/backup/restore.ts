@@ -19,7 +19,7 @@ import { listed } from "../../../kit/pure/words.ts";
 import { pause } from "../../../kit/scheduling/clock_waits.ts";
 import type { StoreContext } from "../../store/caller/member.ts";
 import { fitsMessage, MAX_CHANGE_BYTES } from "../../store/core/change.ts";
-import { isCollectionKey } from "../../store/core/keys.ts";
+import { isCollectionKey, parseStoreName } from "../../store/core/keys.ts";
 import { BATCH_BYTES, batchesOf, bytesOfEntry } from "./batches.ts";
 import {
   type BackupEntry,
@@ -178,9 +178,10 @@ export class Restore {
         ...declaredAgain(declaredVersion),
       };
       if ((await this.#context.propose({ type: "configureStore", ...policy })).done) continue;
+      const owner = parseStoreName(name);
       this.#context.logger.warn(
         "a store was restored without its policy, as too many stores have one",
-        { store: name },
+        { [owner.type]: owner.name },
       );
     }
   }

@@ -10,6 +10,8 @@ import type { ClusterAdmin } from "../cluster_access.ts";
 import type { MemberRuntime } from "../member_runtime.ts";
 import { entriesOf } from "../service.ts";
 
+const POLICY_TYPES = ["store", "lists", "sets", "queue"] as const;
+
 type Body = Readonly<Record<string, unknown>>;
 
 export interface AdminOperation {
@@ -63,14 +65,15 @@ export const ADMIN_OPERATIONS: Readonly<Record<string, AdminOperation>> = {
   .../* @__PURE__ */ ofService("/pause-queue", ["queue", "paused"]),
   "/policies": { fields: [], run: (_, __, ___, runtime) => runtime!.policies.list() },
   "/drop-policy": {
-    fields: ["store", "queue"],
-    run(_, { store, queue }, __, runtime) {
-      const [field, name] = queue === undefined ? ["store", store] : ["queue", queue];
-      if (queue !== undefined && store !== undefined) {
-        refuseField("store", "left out beside 'queue'", store);
+    fields: POLICY_TYPES,
+    run(_, body, __, runtime) {
+      const given = POLICY_TYPES.filter((type) => body[type] !== undefined);
+      const type = given.pop() ?? "store", name = body[type], [surplus] = given;
+      if (surplus !== undefined) refuseField(surplus, `left out beside '${type}'`, body[surplus]);
+      if (typeof name !== "string") {
+        refuseField(type, `the name of ${type.endsWith("s") ? type : `a ${type}`}`, name);
       }
-      if (typeof name !== "string") refuseField(field, `the name of a ${field}`, name);
-      return runtime!.policies.drop(queue === undefined ? "stores" : "queues", name);
+      return runtime!.policies.drop(type, name);
     },
   },
   "/recover": { fields: [], run: (cluster, _, signal) => cluster.recover({ signal }) },

@@ -11,17 +11,17 @@ import { type PolicyKind, policyNamed, type PolicyRecord } from "../../coordinat
 import { ClusterError } from "../../coordination/errors.ts";
 import { upgradePending } from "../../coordination/protocol.ts";
 import type { StoreContext } from "../../store/caller/member.ts";
+import { parseStoreName, storeNameOf, type StoreType } from "../../store/core/keys.ts";
 import { POLICY_KINDS } from "../../store/policies/gate.ts";
 import { reclaimerOf } from "../../store/policies/reclaimer.ts";
 import { serveSurveys, survey } from "../../store/policies/survey.ts";
 
 const WARNING_COUNT = Math.ceil(0.8 * MAX_POLICIES);
 const CHECK_MS = 10_000;
-const TYPES = { stores: "store", queues: "queue" } as const;
 
 /** One row of the list. */
 export interface PolicyStatus {
-  readonly type: "store" | "queue";
+  readonly type: StoreType | "queue";
   readonly name: string;
   /** The options that differ from their defaults. */
   readonly policy: object;
@@ -33,7 +33,7 @@ export interface PolicyStatus {
 export interface PolicyCommands {
   list(): Promise<readonly PolicyStatus[]>;
   /** @throws {RangeError} Without such a policy. @throws {ClusterError} `notEmpty`, `upgradePending`, `noLeader` */
-  drop(kind: PolicyKind, name: string): Promise<void>;
+  drop(type: PolicyStatus["type"], name: string): Promise<void>;
 }
 
 /** Starts a member's part in the surveys and the warning. */
@@ -42,7 +42,7 @@ export function servePolicies(context: StoreContext): PolicyCommands {
   watchPolicies(context);
   return {
     list: () => listPolicies(context, POLICY_KINDS),
-    drop: (kind, name) => dropPolicy(context, kind, name),
+    drop: (type, name) => dropPolicy(context, type, name),
   };
 }
 
@@ -55,8 +55,7 @@ async function listPolicies(
       ? await survey(context, kind, "count")
       : { inUse: new Set() };
     return (context.state[kind] ?? []).map((record): PolicyStatus => ({
-      type: TYPES[kind],
-      name: record.name,
+      ...kind === "stores" ? parseStoreName(record.name) : { type: "queue", name: record.name },
       policy: optionsOf(record),
       kept: whyKept(record) ?? (inUse.has(record.name) ? "inUse" : undefined),
     }));
@@ -74,19 +73,25 @@ function optionsOf(record: PolicyRecord): object {
   return { ...hasLimits && { perKey: { concurrency, ordered, rate } }, ...others };
 }
 
-async function dropPolicy(context: StoreContext, kind: PolicyKind, name: string): Promise<void> {
-  const action = `drop the policy of the ${TYPES[kind]} ${shown(name)}`;
+async function dropPolicy(
+  context: StoreContext,
+  type: PolicyStatus["type"],
+  name: string,
+): Promise<void> {
+  const action = `drop the policy of the ${type} ${shown(name)}`;
+  const kind = type === "queue" ? "queues" : "stores";
+  const recordName = type === "queue" ? name : storeNameOf(type, name);
   assertConsensus(context.coordination, action);
   if (!hasFeature(context.state, "reclaimedPolicies")) {
     throw upgradePending(context.state, action, "reclaimedPolicies");
   }
-  if (policyNamed(context.state, kind, name) === undefined) {
+  if (policyNamed(context.state, kind, recordName) === undefined) {
     throw new RangeError(`Cannot ${action} as it has none`);
   }
-  await reclaimerOf(context, kind).reclaim([name], "force");
-  const record = policyNamed(context.state, kind, name);
+  await reclaimerOf(context, kind).reclaim([recordName], "force");
+  const record = policyNamed(context.state, kind, recordName);
   if (record === undefined) {
-    return context.logger.warn("an operator has dropped a policy", { type: TYPES[kind], name });
+    return context.logger.warn("an operator has dropped a policy", { type, name });
   }
   const cause = whyKept(record) === "paused"
     ? "it is paused: resume it first"

@@ -5,6 +5,7 @@ import { memberOf, nameOf } from "../../coordination/core/state.ts";
 import { ClusterError } from "../../coordination/errors.ts";
 import type { MemberContext } from "../../coordination/member_context.ts";
 import { FailedResponseError, UnsendableError } from "../../../transport/rpc/method.ts";
+import { isCollectionKey } from "../core/keys.ts";
 import { isRead, REFUSED, type Refused } from "../core/operation.ts";
 import type { Call } from "./call.ts";
 
@@ -39,7 +40,9 @@ export function failureOf(
   if (refusal === "full" || refusal === "followerFull") {
     return fail(
       "full",
-      `was refused: the store or a member with its replica is full (see cluster.health). Delete data, use ttlMs or evict: "lru", or raise maxBytes or maxDataBytes.`,
+      isCollectionKey(call.operation.key)
+        ? "was refused: the lists or sets of its name, or a member with their replica, are full (see cluster.health). Remove items, use ttlMs, or raise maxBytes or maxDataBytes."
+        : `was refused: the store or a member with its replica is full (see cluster.health). Delete data, use ttlMs or evict: "lru", or raise maxBytes or maxDataBytes.`,
     );
   }
   if (refusal === "diskFailed") {

@@ -9,10 +9,10 @@ import {
   BULLMQ,
   CLAIMS,
   COLLECTION_ITEM,
-  isCollectionKey,
   isGrouped,
   JOBS_GROUP,
   namespaceOf,
+  parseStoreName,
   queueOf,
   SET_PREFIX,
   TASK_RATES,
@@ -115,15 +115,11 @@ export function describeConsumer(consumer: string): string {
   if (consumer.startsWith(QUEUE_CONSUMER)) {
     return `the queue ${JSON.stringify(consumer.slice(QUEUE_CONSUMER.length))}`;
   }
-  if (isCollectionKey(consumer)) {
-    const end = consumer.indexOf(":");
-    return `the ${consumer.slice(1, end)}s ${JSON.stringify(consumer.slice(end + 1, -1))}`;
-  }
   const managed = managedConsumerOf(consumer);
   if (managed !== undefined) return `${managed.name}'s queues`;
-  return isGrouped(consumer)
-    ? `${consumer.slice(3, -1)} storage`
-    : `the store ${JSON.stringify(consumer.slice(0, -1))}`;
+  if (isGrouped(consumer)) return `${consumer.slice(3, -1)} storage`;
+  const { type, name } = parseStoreName(consumer.slice(0, -1));
+  return `the ${type} ${JSON.stringify(name)}`;
 }
 
 /** Returns the consumer that a key is charged to. */

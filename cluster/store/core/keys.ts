@@ -80,6 +80,23 @@ export function isCollectionKey(key: string): boolean {
   return key.charCodeAt(0) === 1 && (key.startsWith(LIST_PREFIX) || key.startsWith(SET_PREFIX));
 }
 
+/** The types of data that are kept as stores, as operators name them. */
+export type StoreType = "store" | "lists" | "sets";
+
+/** Returns the type and the application's name of the data that is kept under a store's name. */
+export function parseStoreName(store: string): { readonly type: StoreType; readonly name: string } {
+  if (store.startsWith(LIST_PREFIX)) {
+    return { type: "lists", name: store.slice(LIST_PREFIX.length) };
+  }
+  if (store.startsWith(SET_PREFIX)) return { type: "sets", name: store.slice(SET_PREFIX.length) };
+  return { type: "store", name: store };
+}
+
+/** The inverse of {@link parseStoreName}. */
+export function storeNameOf(type: StoreType, name: string): string {
+  return type === "store" ? name : (type === "lists" ? LIST_PREFIX : SET_PREFIX) + name;
+}
+
 /** The namespace under which the service of a key has its procedure and its stored format. */
 export function serviceNamespaceOf(key: string): string {
   return isCollectionKey(key) ? COLLECTIONS_NAMESPACE : namespaceOf(key);

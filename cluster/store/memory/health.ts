@@ -10,6 +10,7 @@ import {
   type ManagedConsumer,
   managedConsumerOf,
 } from "../core/consumers.ts";
+import { isCollectionKey } from "../core/keys.ts";
 import { managedPressuresOf } from "../core/reserve.ts";
 import { PORTIONS, THRESHOLDS } from "../core/thresholds.ts";
 import type { Usage } from "../core/usage.ts";
@@ -46,7 +47,10 @@ export function fullMemberReason(name: string, pressure: Pressure, remedy: strin
 }
 
 export function fullStoreReason(name: string, namespace: string): string {
-  return `${describeConsumer(namespace)} is full on ${name}: delete entries or raise its maxBytes`;
+  const subject = describeConsumer(namespace);
+  return isCollectionKey(namespace)
+    ? `${subject} are full on ${name}: remove items or raise their maxBytes`
+    : `${subject} is full on ${name}: delete entries or raise its maxBytes`;
 }
 
 export function nearlyFullReason(usage: Usage, budgetBytes: number, remedy: string): string {

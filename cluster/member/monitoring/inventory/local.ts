@@ -12,7 +12,12 @@ import {
   type StoreStatus,
 } from "../../../../dashboard/core/inventory.ts";
 import { mergeInventories } from "../../../../dashboard/core/inventory_merge.ts";
-import { isGrouped, storeNamespace } from "../../../store/core/keys.ts";
+import {
+  isGrouped,
+  parseStoreName,
+  storeNamespace,
+  type StoreType,
+} from "../../../store/core/keys.ts";
 import { jsonMethod, type Method } from "../../../../transport/rpc/method.ts";
 import type { Service, ServiceContext } from "../../service.ts";
 import { ledEntries, selected } from "./sizes.ts";
@@ -49,9 +54,12 @@ export class LocalInventory {
     const parts = await Promise.all(
       services.map(async ({ inventory }) => await inventory?.(this.#context, query)),
     );
+    const stores = this.#stores();
     const own: Inventory = {
       ...Object.assign({}, REQUIRED, ...parts),
-      stores: selected(this.#stores(), query),
+      stores: selected(stores.store, query),
+      lists: selected(stores.lists, query),
+      sets: selected(stores.sets, query),
       memory: [Object.assign(this.#memory(), ...parts.map((part) => part?.memory))],
       traffic: this.traffic.samples,
       truncated: [],
@@ -60,7 +68,7 @@ export class LocalInventory {
     return mergeInventories([own], query.limit, MAX_LISTED);
   }
 
-  #stores(): readonly StoreStatus[] {
+  #stores(): Readonly<Record<StoreType, readonly StoreStatus[]>> {
     const { data, state } = this.#context;
     const sizes = new Map<string, { entries: number; bytes: number }>();
     const sizeOf = (name: string) => {
@@ -77,9 +85,10 @@ export class LocalInventory {
     }
     const policies = new Map(state.stores?.map((policy) => [policy.name, policy]));
     for (const name of [...policies.keys(), ...data.stats.all.keys()]) sizeOf(name);
-    return [...sizes].map(([name, size]) => {
-      const counters = data.stats.all.get(name);
-      return {
+    const rows: Record<StoreType, StoreStatus[]> = { store: [], lists: [], sets: [] };
+    for (const [store, size] of sizes) {
+      const counters = data.stats.all.get(store), { type, name } = parseStoreName(store);
+      rows[type].push({
         name,
         ...size,
         reads: counters?.reads.count ?? 0,
@@ -87,10 +96,11 @@ export class LocalInventory {
         writes: counters?.writes.count ?? 0,
         failures: counters ? failuresOf([counters.reads, counters.writes]) : 0,
         evictions: counters?.evictions ?? 0,
-        evict: policies.get(name)?.evict ? "lru" : undefined,
-        maxBytes: policies.get(name)?.maxBytes,
-      };
-    });
+        evict: policies.get(store)?.evict ? "lru" : undefined,
+        maxBytes: policies.get(store)?.maxBytes,
+      });
+    }
+    return rows;
   }
 
   #memory(): MemoryStatus {

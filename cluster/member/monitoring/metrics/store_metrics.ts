@@ -1,11 +1,11 @@
 /**
  * The metrics of a member's stores and memory. The `store` label takes the bounded names of
- * `StoreStats`.
+ * `StoreStats`. Only the series of lists and sets have the label `collection`.
  *
  * @module
  */
 import type { Sample } from "../../../../metrics/_pulled.ts";
-import { storeNamespace } from "../../../store/core/keys.ts";
+import { isCollectionKey, parseStoreName, storeNamespace } from "../../../store/core/keys.ts";
 import type { DataPlane } from "../../../store/server/data_plane.ts";
 import type { CallStats, StoreCounters } from "../../../store/stats.ts";
 import type { Table } from "../../../store/table/table.ts";
@@ -15,11 +15,12 @@ import type { Labelled, MetricTables } from "./metric_tables.ts";
 export function storeMetrics({ runtime }: MonitoringContext): MetricTables {
   const stores = () => [...runtime()?.data.stats.all ?? []];
   const byStore = (read: (counters: StoreCounters) => number) => () =>
-    stores().map(([store, counters]): Sample => [{ store }, read(counters)]);
+    stores().filter(([store]) => !isCollectionKey(store))
+      .map(([store, counters]): Sample => [{ store }, read(counters)]);
   const calls = (): Labelled<CallStats> =>
     stores().flatMap(([store, { reads, writes }]) => [
-      [{ store, op: "read" }, reads],
-      [{ store, op: "write" }, writes],
+      [{ ...labelsOf(store), op: "read" }, reads],
+      [{ ...labelsOf(store), op: "write" }, writes],
     ]);
   const ofData = <T>(read: (data: DataPlane) => T) => () => {
     const data = runtime()?.data;
@@ -85,6 +86,11 @@ export function storeMetrics({ runtime }: MonitoringContext): MetricTables {
   };
 }
 
+function labelsOf(store: string): Sample[0] {
+  const { type, name } = parseStoreName(store);
+  return type === "store" ? { store } : { store: name, collection: type };
+}
+
 function sumOfTables(data: DataPlane, read: (table: Table, isLed: boolean) => number): Sample[] {
   const sums = new Map<StoreCounters | undefined, number>();
   for (const [partition, { replica }] of data.replicas.all) {
@@ -94,7 +100,7 @@ function sumOfTables(data: DataPlane, read: (table: Table, isLed: boolean) => nu
       sums.set(counters, (sums.get(counters) ?? 0) + read(table, isLed));
     }
   }
-  return [...data.stats.all].map(([store, counters]) => [{ store }, sums.get(counters) ?? 0]);
+  return [...data.stats.all].map(([store, counters]) => [labelsOf(store), sums.get(counters) ?? 0]);
 }
 
 /** A cache is at its limit by design. */
@@ -102,6 +108,8 @@ function limits({ stats, budget, replicas }: DataPlane): Sample[] {
   return [...stats.all.keys()].flatMap((store) => {
     const namespace = storeNamespace(store);
     const limit = budget.storeLimits.get(namespace);
-    return limit === undefined || replicas.usage.isEvictable(namespace) ? [] : [[{ store }, limit]];
+    return limit === undefined || replicas.usage.isEvictable(namespace)
+      ? []
+      : [[labelsOf(store), limit]];
   });
 }

@@ -1,6 +1,12 @@
 // @ts-nocheck: test code
 // The checks also run this file with threads, and through clients.
-import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
+import {
+  assert,
+  assertEquals,
+  assertRejects,
+  assertStringIncludes,
+  assertThrows,
+} from "@std/assert";
 import { describe, it } from "node:test";
 import { lists, memberOnly, sets } from "../../../../tests/support/callers.ts";
 import { assertRefused, clusterOf, MIB, range, usageOf } from "../../../store/_harness.ts";
@@ -229,7 +235,10 @@ describe("lists and sets", () => {
           "full",
         );
       }
-      await assertRefused(list.push("log", [1]), "full");
+      await assertRefused(list.push("log", [1]), "full", "the lists or sets of its name");
+      if (limit === "maxBytes") {
+        assertStringIncludes(a.health.reasons.join(), 'the lists "x" are full');
+      }
       await assertRefused(set.add("seen", ["c"]), "full");
       assertEquals(await list.push("log", ["longer than the oldest"], { maxLength: 50 }), 50);
       assertEquals([await set.add("seen", ["a"], { score: 5 }), await set.remove("seen", ["b"])], [
