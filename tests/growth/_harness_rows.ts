@@ -3,6 +3,8 @@ import { rateLimitStore } from "../../adapters/rate-limit.ts";
 import { on, take } from "../../cluster/services/bullmq/_harness.ts";
 import { bullmq } from "../../cluster/services/bullmq/service.ts";
 import { channels } from "../../cluster/services/channels/service.ts";
+import { lists, sets } from "../../cluster/services/collections/mod.ts";
+import { collections } from "../../cluster/services/collections/service.ts";
 import { acquire, coordinator, elect, exclusive, once } from "../../cluster/services/jobs/mod.ts";
 import { jobs } from "../../cluster/services/jobs/service.ts";
 import { channel, queue } from "../../cluster/services/messaging.ts";
@@ -18,6 +20,23 @@ async function useStore(store) {
   await store.getOrSet("deleted", () => 1);
   await store.delete("deleted");
   await store.increment("expires", 1, { ttlMs: 1_000 });
+}
+
+/** Small and large collections end in each possible way. */
+async function useCollections(host, name) {
+  const [list, set] = [lists(host, name), sets(host, name)];
+  const many = Array.from({ length: 40 }, (_, i) => String(i));
+  await list.push("drained", many);
+  await list.shift("drained", 40);
+  await list.push("expires", many, { ttlMs: 1_000 });
+  await list.push("deleted", [0]);
+  await list.delete("deleted");
+  await set.add("cleared", many);
+  await set.has("cleared", "0");
+  await set.clear();
+  await set.add(name, many);
+  await set.removeRange(name, {});
+  await set.add("expires", ["0"], { ttlMs: 1_000 });
 }
 
 async function useQueue(mail) {
@@ -68,6 +87,13 @@ export const ROWS = {
     async use({ a, client }, name) {
       await useStore(a.store(name, { evict: "lru" }));
       await useStore(client.store(`${name} of a client`, { evict: "lru" }));
+    },
+  },
+  "lists and sets": {
+    service: collections,
+    async use({ a, client }, name) {
+      await useCollections(a, name);
+      await useCollections(client, `${name} of a client`);
     },
   },
   queues: {
