@@ -7,6 +7,10 @@ import { after, before, describe, it } from "node:test";
 import { fileURLToPath } from "node:url";
 import { bullmqBackend } from "../adapters/bullmq.ts";
 import { Cluster, raft } from "../cluster/mod.ts";
+import {
+  assertCollections,
+  writeCollections,
+} from "../cluster/services/collections/api/_harness.ts";
 import { queue } from "../cluster/services/messaging.ts";
 import { exclusive, objects, once } from "../cluster/services/objects/mod.ts";
 import { runtimeOf } from "../cluster/store/wal/_harness.ts";
@@ -77,6 +81,7 @@ describe("salvage", needs("posix", "net", "read", "write", "run", "env", "sys"),
     await a.store("orders").delete(KEYS[0]);
     await a.store("cache", { evict: "lru" }).set("k", 1, { ttlMs: 3_600_000 });
     had.expiring = await a.store("cache").entry("k");
+    await writeCollections(a);
     await members.map(carts)[0].get("ada").add("tea");
     await queue(a, "mail", { keepResultMs: 3_000 }).add("hello");
     await withBullQueue(a, (bull) => bull.add("send", LARGE, { jobId: "one" }));
@@ -120,7 +125,7 @@ describe("salvage", needs("posix", "net", "read", "write", "run", "env", "sys"),
     fs.writeFileSync(`${cwd}/lost/a/member.json`, "damaged");
     const files = filesIn("lost");
     const { out } = await run(0, "salvage", "all", "lost/a", "lost/b/data", "lost/c/aside/data-1");
-    assertMatch(out, /^Saved all: 2\d\d entries/);
+    assertMatch(out, /^Saved all: [3-6]\d\d entries/);
     assertStringIncludes(out, "Found every partition (6).");
     assertMatch(out, /Settings and policies are from .*state\.json/);
     assertEquals(filesIn("lost"), files);
@@ -131,6 +136,7 @@ describe("salvage", needs("posix", "net", "read", "write", "run", "env", "sys"),
       new Map(KEYS.slice(1).map((key) => [key, { key }])),
     );
     assertEquals(await fresh.store("cache").entry("k"), had.expiring);
+    await assertCollections(fresh);
     assertEquals(await carts(fresh).get("ada").item(), "tea");
     const policiesOf = ({ stores, queues }) =>
       [...stores, ...queues].map((one) => ({ ...one, declaredVersion: one.declaredVersion > 0 }));

@@ -32,6 +32,7 @@ const SLOW: readonly RegExp[] = [
   /^kit\/lock\//,
   /(^adapters\/socket\.io|\/channels\/api\/(channel|sockets))_test/,
   /\/queues\/api\/failures_test/,
+  /\/collections\/api\/(durability|histories|redis)_test/,
   /^membership\/tests\/node_interleavings_test/,
   /\/objects\/(tests\/servers|\w+\/guarantees)_test/,
   /^raft\/node\/raft_node_(chaos|disk|http2|tls)_test/,
