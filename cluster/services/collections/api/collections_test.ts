@@ -213,7 +213,7 @@ describe("lists and sets", () => {
 
   for (const limit of ["maxBytes", "maxDataBytes"]) {
     it(`accept what does not grow, once they have reached ${limit}`, async () => {
-      const { members: [a] } = await clusterOf(
+      const { world, members: [a] } = await clusterOf(
         "ab",
         limit === "maxDataBytes" ? { maxDataBytes: 4 * MIB } : {},
       );
@@ -237,6 +237,7 @@ describe("lists and sets", () => {
       }
       await assertRefused(list.push("log", [1]), "full", "the lists or sets of its name");
       if (limit === "maxBytes") {
+        await world.advance(1_000); // A thread learns of a change in health later.
         assertStringIncludes(a.health.reasons.join(), 'the lists "x" are full');
       }
       await assertRefused(set.add("seen", ["c"]), "full");
