@@ -88,8 +88,8 @@ export interface ClientLink<Request = never> {
   readonly isClosing: boolean;
   /** Whether the client has moved although the member still serves it. */
   readonly isAbandoned: boolean;
-  /** Resolves at that move, in time for a last request. */
-  readonly abandoned: Promise<void>;
+  /** Resolves at that move, or at one from a closing member, in time for a last request. */
+  readonly left: Promise<void>;
   request(
     request: SafeRequest<Request | ClientRequest>,
     isMovable?: boolean,

@@ -265,6 +265,36 @@ describe("clients", () => {
     assertEquals([counts, lock.signal.aborted], [range(150).map((i) => i + 1), false]);
   });
 
+  it("keep the order of calls and messages while their member closes", async () => {
+    const { world, connect, members } = await setUp("abc", { partitions: 3 });
+    const [a, b, c] = members, { clock } = runtimeOf(b);
+    const [calls, messages, sent, all] = [[], [], [], range(100)];
+    let route = () => a.self.addr;
+    const client = await connect({ discover: false }, "app", () => route());
+    for (const member of members) {
+      objects(member, "log", () => ({
+        note: (i) => void calls.push(i),
+      }));
+    }
+    const key = range(99).map(String).find((key) => b.isLeader(key));
+    await channel(b, "own").subscribe((i) => messages.push(i));
+    await Promise.all([client.channel("own").publish(-1), world.advance(1_000)]);
+    const send = (i) =>
+      sent.push(client.objects("log").get(key).note(i), client.channel("own").publish(i));
+    route = () => {
+      route = () => c.self.addr;
+      world.split(["a", "app"], ["b", "c"]);
+      for (const i of all) clock.setTimer(i < 50 ? i / 2 : 20 + i, () => send(i));
+      clock.setTimer(50, () => world.split(["a"], ["b", "c", "app"]));
+      clock.setTimer(250, () => world.split());
+      return new Promise((resolve) => clock.setTimer(51, () => resolve(route())));
+    };
+    await a.close();
+    await world.advance(5_000);
+    await Promise.all(sent);
+    assertEquals([calls, messages], [all, [-1, ...all]]);
+  });
+
   it("get each message once, without a gap, while their member closes", async () => {
     const { world, client, members: [a, b, c] } = await setUp();
     const [seen, sent] = [[], []], { clock } = runtimeOf(b);

@@ -54,8 +54,8 @@ export class Link {
   routing: Routing | undefined;
   isClosing: boolean = false;
   causes: ReadonlyMap<number, Cause> = new Map();
-  readonly #abandoned = Promise.withResolvers<void>();
-  readonly abandoned: Promise<void> = this.#abandoned.promise;
+  readonly #left = Promise.withResolvers<void>();
+  readonly left: Promise<void> = this.#left.promise;
   readonly #options: LinkOptions;
   readonly #connection: Connection;
   /** The `reject` of each call in flight, with whether the call is movable. */
@@ -105,7 +105,12 @@ export class Link {
   /** Marks a link that has just been retired as one whose member still serves it. */
   abandon(): void {
     this.isAbandoned = true;
-    this.#abandoned.resolve();
+    this.leave();
+  }
+
+  /** Notes that the session has moved on, while the member still responds. */
+  leave(): void {
+    this.#left.resolve();
   }
 
   /** Resolves to the reason for which the member refuses calls, if it does. */

@@ -225,6 +225,7 @@ export class Reconnector {
     const previous = this.#current;
     this.#current = link;
     this.#hasConnected = true;
+    if (previous?.isClosing && previous !== link) previous.leave();
     void Promise.allSettled([this.#options.restore?.(link)]).then(() => {
       if (previous?.isClosing && previous !== this.#current) previous.release();
     });

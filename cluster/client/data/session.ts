@@ -18,6 +18,7 @@ import type { Cause } from "../../store/caller/failures.ts";
 import type { ClientEnvironment } from "./environment.ts";
 import { describe, errorOf, type Failure, failureOf, outageReasonOf } from "./failures.ts";
 import type { Link } from "./link.ts";
+import { Pin } from "./pin.ts";
 import { Reconnector, type ReconnectorOptions } from "./reconnector.ts";
 import {
   hasRule,
@@ -48,8 +49,7 @@ export class Session<Request extends ServiceRequest = never> implements ClientSe
   readonly #random: () => number;
   readonly #options: SessionOptions;
   readonly #reconnector: Reconnector;
-  /** For each `orderKey` with unfinished requests: their number, and the link of the latest. */
-  readonly #pins = new Map<string, { count: number; link: Link | undefined }>();
+  readonly #pins = new Map<string, Pin>();
   /** The number of unfinished requests that {@link drain} waits for. */
   #undrained = 0;
 
@@ -137,7 +137,7 @@ export class Session<Request extends ServiceRequest = never> implements ClientSe
     const { orderKey } = options;
     const pin = orderKey === undefined
       ? undefined
-      : this.#pins.get(orderKey) ?? { count: 0, link: reconnector.current };
+      : this.#pins.get(orderKey) ?? new Pin(reconnector.current);
     if (pin !== undefined && pin.count++ === 0) this.#pins.set(orderKey!, pin);
     const caller = {
       pin,
@@ -167,15 +167,18 @@ export class Session<Request extends ServiceRequest = never> implements ClientSe
           throw failure(link ?? outageReasonOf([...failures.values()]));
         }
         link.assertWritable();
-        if (pin !== undefined) pin.link = link;
         const { addr } = link, hasFailedHere = failures.has(addr);
         const mayHaveRunBefore: boolean = mayHaveRun;
         let response: ClientResponse | undefined;
         try {
+          const turn = pin?.turnOn(link, this.#clock);
+          if (turn !== undefined) await scope.run(() => turn);
           if (restore) await scope.run(() => restore(link));
           response = await scope.run(() => {
             mayHaveRun = true;
-            return link.request(request as SafeRequest, isMovable);
+            const sent = link.request(request as SafeRequest, isMovable);
+            pin?.add(link, sent);
+            return sent;
           });
         } catch (error) {
           if (scope.ended === "stopped") throw error;

@@ -55,7 +55,7 @@ export class Publisher {
   readonly #served = (link: ClientLink<ChannelClientRequest>): void => {
     if (link === this.#link) return;
     this.#link = link;
-    void link.abandoned.then(() => {
+    void link.left.then(() => {
       this.#confirmed = link.request({ type: "channel", request: { kind: "confirm" } }, true)
         .catch(() => {}); // subscribers learn of a loss from their own member
     });

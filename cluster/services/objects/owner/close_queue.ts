@@ -15,6 +15,7 @@ export interface Close {
   /** Dispatches it. It calls the idempotent `free` when it has ended. */
   start(free: () => void): void;
   readonly partition: object;
+  readonly slot: object;
 }
 
 interface Services {
@@ -23,10 +24,13 @@ interface Services {
   readonly ticking: Set<{ tick(nowMs: number): void }>;
 }
 
-/** The closes of one member, in order. A socket's close waits here, so it activates no object. */
+/** The closes of one member, object by object. A socket's close waits here, so it activates no object. */
 export class CloseQueue {
   readonly #services: Services;
-  readonly #waiting = new Set<Close>();
+  /** By slot. Each set has a close. */
+  readonly #waiting = new Map<object, Set<Close>>();
+  /** The slots among those for which a new socket waits. */
+  readonly #urgent = new Set<object>();
   /** When each began, the oldest first. */
   readonly #running = new Map<Close, number>();
   #isStartDue = false;
@@ -38,12 +42,19 @@ export class CloseQueue {
   add(close: Close): void {
     this.#services.ticking.add(this);
     if (this.#waiting.size === 0 && this.#running.size < MAX_RUNNING) this.#start(close);
-    else this.#waiting.add(close);
+    else this.#waiting.set(close.slot, (this.#waiting.get(close.slot) ?? new Set()).add(close));
+  }
+
+  /** Puts an object's closes before those that nobody waits for. */
+  prefer(slot: object): void {
+    if (this.#waiting.has(slot)) this.#urgent.add(slot);
   }
 
   /** Starts all closes of a partition that cannot wait for them any longer. */
   flush(partition: object): void {
-    for (const close of this.#waiting) if (close.partition === partition) this.#start(close);
+    for (const closes of this.#waiting.values()) {
+      for (const close of closes) if (close.partition === partition) this.#start(close);
+    }
   }
 
   tick(nowMs: number): void {
@@ -56,7 +67,11 @@ export class CloseQueue {
   }
 
   #start(close: Close): void {
-    this.#waiting.delete(close);
+    const closes = this.#waiting.get(close.slot);
+    if (closes?.delete(close) && closes.size === 0) {
+      this.#waiting.delete(close.slot);
+      this.#urgent.delete(close.slot);
+    }
     this.#running.set(close, this.#services.clock.now());
     close.start(() => this.#running.delete(close) && this.#fillSoon());
   }
@@ -74,9 +89,13 @@ export class CloseQueue {
   /** A close that ends at once leaves its place to the next turn. */
   #fill(): void {
     let room = MAX_RUNNING - this.#running.size;
-    for (const close of this.#waiting) {
-      if (room-- <= 0) return;
-      this.#start(close);
+    for (const slots of [this.#urgent, this.#waiting.keys()]) {
+      for (const slot of slots) {
+        for (const close of this.#waiting.get(slot) ?? []) {
+          if (room-- <= 0) return;
+          this.#start(close);
+        }
+      }
     }
   }
 }

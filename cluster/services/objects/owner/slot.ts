@@ -104,6 +104,7 @@ export class Slot implements ActivationSlot, AlarmTarget, Sleeper, SocketSlot {
       event.refuse("overloaded");
       return this.advance();
     }
+    if (event.lane === "open") this.services.closes.prefer(this);
     const isNext = this.#acceptsEvents && this.#queue.length === 0 && !this.#isPaused;
     if (isNext && this.#passes(event) && this.#takeTurn()) return this.activation!.run(event);
     this.#queue.push({ event, sinceMs: this.services.clock.now() });

@@ -194,7 +194,7 @@ export class OwnedSocket implements Addressee {
       if (--slot.lanes.waitingCloses === 0) slot.onRoom();
       if (generation !== undefined) hold.handlers.remove(generation);
     };
-    this.#services.closes.add({ partition, start });
+    this.#services.closes.add({ partition, slot, start });
   }
 
   #acknowledge({ type, sequence }: Message<"message" | "closed">): void {

@@ -228,6 +228,23 @@ describe("the closes of a lost gateway's sockets", () => {
     assertEquals(events, [...range(900).map(() => "close"), "open"]);
   });
 
+  it("of an object that a client returns to go first", async () => {
+    let closes = 0;
+    const env = await new TestCluster((_, { sleep }) => ({
+      open() {},
+      close: () => (closes++, sleep(900)),
+    })).start();
+    const keys = env.keysInSamePartition(30);
+    for (const _ of range(2)) {
+      await Promise.all(range(900).map((i) => new Client().connect(env.third.get(keys[i % 30]))));
+      await env.advance(1_000);
+    }
+    env.world.crash(env.third.name);
+    while (closes === 0) await env.advance(20);
+    assert((await new Client().connect(env.gateway.get(keys.at(-1)))).isOpen);
+    assertLessOrEqual(closes, 3 * 256);
+  });
+
   it("all run before their object moves", async () => {
     const { env, events } = await lost((sleep) => sleep(100));
     await env.move(env.gateway);
