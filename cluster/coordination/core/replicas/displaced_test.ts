@@ -13,6 +13,7 @@ import {
   replacementObstacle,
 } from "./displaced.ts";
 import { planOf } from "./planning.ts";
+import { describeWaitingDrain, refusesFirstWrite } from "./stand_ins.ts";
 
 const DISK = { disk: "works", durable: true, protocols: [1, 8] };
 const EMPTY = { ...DISK, durable: false };
@@ -171,6 +172,26 @@ describe("a partition", () => {
 });
 
 describe("a stand-in", () => {
+  /** "a" stands in. Partition 1 is on `holders`, of which "m" is drained. The largest `replicas` is 2. */
+  function beside(holders) {
+    const log = stored("a", "a");
+    log.join("a~2", { ...EMPTY, replicas: 1, minReplicas: 1 });
+    for (const name of holders) {
+      log.join(`${name}~1`, { ...DISK, replicas: 2, minReplicas: 2, weight: name === "m" ? 0 : 1 });
+    }
+    const inSync = [...holders].map((name) => ({ member: `${name}~1`, addedVersion: 1 }));
+    return { ...log.state, partitions: [record(log), { version: 1, inSync, lagging: [] }] };
+  }
+
+  it("holds up only a drain or a first write that needs it", () => {
+    const outcomeOf = (state) => [
+      planOf(state).surplus.map(({ member }) => member),
+      describeWaitingDrain(state) !== undefined,
+    ];
+    assertEquals([beside("mn"), beside("mno")].map(outcomeOf), [[[], true], [["m"], false]]);
+    assertEquals(["n", "no"].map((names) => refusesFirstWrite(beside(names), 1)), [true, false]);
+  });
+
   it("receives only data that would end with the process of a leaving member", () => {
     const log = stored("ab", "ab");
     log.join("a~2", EMPTY);
