@@ -4,6 +4,7 @@ import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { describe, it } from "node:test";
+import { MAX_PROTOCOL } from "../coordination/core/levels.ts";
 import { freePorts } from "../../tests/_free_ports.ts";
 import { needs } from "../../tests/_needs.ts";
 import { Cluster } from "../cluster.ts";
@@ -100,8 +101,12 @@ describe("raft({ dir })", needs("net", "read", "write", "env", "sys"), () => {
       const state = JSON.parse(await readFile(`${dir}/member.json`, "utf8"));
       const overwrite = (text) =>
         Promise.all(["", ".copy"].map((end) => writeFile(`${dir}/member.json${end}`, text)));
-      await overwrite(JSON.stringify({ ...state, format: 9 }));
-      await assertRejects(() => join({ coordination }), Error, "format must be at most 8");
+      await overwrite(JSON.stringify({ ...state, format: MAX_PROTOCOL + 1 }));
+      await assertRejects(
+        () => join({ coordination }),
+        Error,
+        `format must be at most ${MAX_PROTOCOL}`,
+      );
       await overwrite("{");
       await assertRejects(() => join({ coordination }), Error, "damaged");
     } finally {
