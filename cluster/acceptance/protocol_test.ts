@@ -1,6 +1,7 @@
 // @ts-nocheck: test code
 import { assert, assertEquals, assertMatch, assertRejects, assertThrows } from "@std/assert";
 import { describe, it } from "node:test";
+import { MAX_PROTOCOL } from "../coordination/core/levels.ts";
 import { GOSSIP } from "../coordination/embedded.ts";
 import { inMemory } from "../coordination/memory/memory.ts";
 import { levelOf } from "../coordination/protocol.ts";
@@ -15,17 +16,17 @@ const levels = ({ all }: Machines) => all.map(({ cluster }) => level(cluster));
 const configure = { type: "configureStore", name: "pages", evict: true } as const;
 
 describe("the protocol level", () => {
-  it("is 8 when a new cluster's join resolves, and older members are refused", async () => {
+  it("is the latest when a new cluster's join resolves, and older members are refused", async () => {
     const coordination = memory();
     await using cluster = await Cluster.join({ coordination });
-    assertEquals(level(cluster), 8);
+    assertEquals(level(cluster), MAX_PROTOCOL);
     await assertRejects(
       () => Cluster.join({ coordination, maxProtocol: 1 }),
       ClusterError,
-      "uses protocol version 8, and this member supports at most 1",
+      `uses protocol version ${MAX_PROTOCOL}, and this member supports at most 1`,
     );
     assertThrows(
-      () => new Cluster({ advertiseAddr: ":1", maxProtocol: 9 }),
+      () => new Cluster({ advertiseAddr: ":1", maxProtocol: MAX_PROTOCOL + 1 }),
       RangeError,
       "maxProtocol",
     );
@@ -88,8 +89,12 @@ describe("the protocol level", () => {
     const machines = await Machines.with("abc");
     machines.kill("ab");
     const { started } = machines.start("a", { maxProtocol: 1 });
-    await assertRejects(() => machines.time.during(started), ClusterError, "protocol version 8");
-    assertEquals(level(machines.of("c").cluster), 8);
+    await assertRejects(
+      () => machines.time.during(started),
+      ClusterError,
+      `protocol version ${MAX_PROTOCOL}`,
+    );
+    assertEquals(level(machines.of("c").cluster), MAX_PROTOCOL);
   });
 
   it("halts a member that finds an unknown command in the log", async () => {
@@ -116,7 +121,7 @@ describe("the protocol level", () => {
     assertEquals(level(cluster), 1);
     await old.close();
     await coordination.advance(3_000);
-    assertEquals(level(cluster), 8);
+    assertEquals(level(cluster), MAX_PROTOCOL);
   });
 });
 
