@@ -87,6 +87,7 @@ export interface LeaderOptions {
   readonly leaseMs: number;
 }
 
+const MAX_HELD_REQUESTS = 256;
 const NO_EFFECTS: readonly never[] = [];
 
 /** Orders one partition's writes, replicates them, and decides when they are committed. */
@@ -101,6 +102,8 @@ export class Leader<Caller> {
   readonly #firstIndex: number;
   /** Sorted by `afterIndex`. */
   readonly #waiting = new Queue<Respond<Caller>>();
+  /** The requests that wait while it {@link mayYield}. After a refusal, their callers would back off. */
+  readonly #held: Extract<LeaderInput<Caller>, { caller: Caller }>[] = [];
   #effects: LeaderEffect<Caller>[] | undefined;
   #flushedIndex = 0;
   /** Followers are told without delay of commits up to here. */
@@ -172,8 +175,12 @@ export class Leader<Caller> {
       this.#close(now);
     }
     if (input.type === "request" || input.type === "write" || input.type === "barrier") {
+      if (this.#held.length > 0) this.#release(now);
       this.#serve(input, now);
-    } else if (!this.isClosed) this.#handle(input, now);
+    } else {
+      if (!this.isClosed) this.#handle(input, now);
+      if (this.#held.length > 0) this.#release(now);
+    }
     if (now.monotonicMs >= hits.dueMs) hits.flush(now.monotonicMs);
     const hasTimers = this.#tickedIndex < this.#replica.log.commitIndex ||
       this.executor.queues.size > 0 || !hits.isEmpty;
@@ -185,11 +192,17 @@ export class Leader<Caller> {
     return effects;
   }
 
+  #release(now: LeaderTime): void {
+    if (!this.isClosed && this.mayYield(now.monotonicMs)) return;
+    for (const input of this.#held.splice(0)) this.#serve(input, now);
+  }
+
   #serve(input: Extract<LeaderInput<Caller>, { caller: Caller }>, now: LeaderTime): void {
     const { caller } = input;
     if (this.isClosed || !now.holdsLease) return this.#respond(caller, REFUSED.notLeader, 0);
     if (this.#replica.isUncompared) return this.#serveUncompared(input.type, caller);
     if (input.type === "request" && this.mayYield(now.monotonicMs)) {
+      if (this.#held.length < MAX_HELD_REQUESTS) return void this.#held.push(input);
       return this.#respond(caller, REFUSED.busy, 0);
     }
     if (input.type === "request") return this.#execute(input, now);

@@ -77,29 +77,39 @@ describe("an uncompared leader", () => {
     for (const end of [demote, (leader) => meet(leader, "c", loaded(3))]) {
       const leader = lead(loaded(3));
       meet(leader, "b", loaded(3));
-      assertEquals(read(leader), ["busy"]);
+      const results = leader.request(operation("get", KEY));
+      assertEquals(results, []);
       end(leader);
-      assertEquals(read(leader), ["3"]);
+      assertEquals(results.map(({ text }) => text), ["3"]);
     }
   });
 
   it("waits for a running follower that it cannot demote only while that may respond", () => {
-    for (const [follower, expected] of [[DOWN, "3"], [loaded(5), "busy"]]) {
+    for (const [follower, expected] of [[DOWN, ["3"]], [loaded(5), []]]) {
       const leader = lead(loaded(3), { minInSync: 3 });
       meet(leader, "b", loaded(3));
       meet(leader, "c", follower);
-      assertEquals(read(leader), ["busy"]);
+      assertEquals(read(leader), []);
       leader.nowMs = 60_000;
       meet(leader, "c", follower);
-      assertEquals(read(leader), [expected]);
+      assertEquals(read(leader), expected);
     }
   });
 
+  it("holds a bounded number of requests meanwhile, and refuses them when it closes", () => {
+    const leader = lead(loaded(3));
+    meet(leader, "b", loaded(3));
+    const results = Array.from({ length: 257 }, () => leader.request(operation("get", KEY)));
+    assertEquals(results.flat(), [REFUSED.busy]);
+    leader.step({ type: "close" });
+    assertEquals(results.flat(), [...Array(256).fill(REFUSED.notLeader), REFUSED.busy]);
+  });
+
   it("passes that wait on to a successor, unless it has committed", () => {
-    for (const [inSync, expected] of [[["a", "b", "c"], "busy"], [["a", "b"], "3"]]) {
+    for (const [inSync, expected] of [[["a", "b", "c"], []], [["a", "b"], ["3"]]]) {
       const follower = loaded(3);
       meet(lead(loaded(3), { inSync }), "b", follower);
-      assertEquals(read(lead(follower, { leader: "b", epoch: 10 })), [expected]);
+      assertEquals(read(lead(follower, { leader: "b", epoch: 10 })), expected);
     }
   });
 
