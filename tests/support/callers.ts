@@ -69,15 +69,19 @@ export function queue(
   });
 }
 
+type AfterHost<F> = F extends (host: never, ...rest: infer Rest) => unknown ? Rest : never;
+
 export function exclusive(
-  ...[member, ...rest]: Parameters<typeof jobs.exclusive>
+  member: Cluster,
+  ...rest: AfterHost<typeof jobs.exclusive>
 ): Promise<unknown> {
   const client = clients.of?.get(member);
   return client ? during(member, client.exclusive(...rest)) : jobs.exclusive(member, ...rest);
 }
 
 export function acquire(
-  ...[member, ...rest]: Parameters<typeof jobs.acquire>
+  member: Cluster,
+  ...rest: AfterHost<typeof jobs.acquire>
 ): Promise<jobs.AcquiredLock | undefined> {
   const client = clients.of?.get(member);
   return client ? during(member, client.acquire(...rest)) : jobs.acquire(member, ...rest);

@@ -60,7 +60,7 @@ export interface PushOptions extends IdOptions, TouchOptions {
 export interface ListRangeOptions extends CallOptions {
   /** Skips this many items, from the end at which the range begins. @default {0} */
   readonly start?: number | undefined;
-  /** @default {Infinity} */
+  /** The most items to return. @default {Infinity} */
   readonly limit?: number | undefined;
   /** Begins with the newest item. @default {false} */
   readonly reverse?: boolean | undefined;
@@ -83,7 +83,9 @@ export interface Lists<T> extends Collections {
 
 /** An item of a set. */
 export interface ScoredItem {
+  /** It is unique in its set. */
   readonly item: string;
+  /** Its place in the set's order. */
   readonly score: number;
 }
 
@@ -95,9 +97,9 @@ export interface AddOptions extends IdOptions, TouchOptions {
 
 /** Inclusive bounds of scores. */
 export interface ScoreBounds extends CallOptions {
-  /** @default {-Infinity} */
+  /** The lowest score. @default {-Infinity} */
   readonly min?: number | undefined;
-  /** @default {Infinity} */
+  /** The highest score. @default {Infinity} */
   readonly max?: number | undefined;
 }
 
@@ -105,7 +107,7 @@ export interface ScoreBounds extends CallOptions {
 export interface SetRangeOptions extends ScoreBounds {
   /** Continues behind this row, which need not exist any more. */
   readonly after?: ScoredItem | undefined;
-  /** @default {Infinity} */
+  /** The most items to return. @default {Infinity} */
   readonly limit?: number | undefined;
   /** Begins with the highest score. @default {false} */
   readonly reverse?: boolean | undefined;
