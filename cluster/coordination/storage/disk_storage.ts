@@ -113,9 +113,10 @@ export class DiskStorage implements MemberStorage {
   }
 
   async retire(identity: MemberIdentity, verdict: Proof | Doubt): Promise<string | undefined> {
-    await this.save(identity);
-    const folder = this.#file?.log?.folder;
-    return folder === undefined ? undefined : await this.#discard(folder, verdict);
+    const log = this.#file?.log;
+    const proof = isProof(verdict) && { proof: verdict };
+    await this.#write({ ...identity, ...(log !== undefined && { log: { ...log, ...proof } }) });
+    return log === undefined ? undefined : await this.#discard(log.folder, verdict);
   }
 
   async retireDamaged(identity: MemberIdentity, why: string, proof: Proof): Promise<string> {
@@ -132,7 +133,9 @@ export class DiskStorage implements MemberStorage {
     await this.#discard(folder, UNKNOWN_LOG);
     await this.#files.remove(`${this.#options.directory}/${STATE_FILE}`);
     await this.#write({ ...identity, log: { folder, cluster, nodeId } });
-    if (before !== undefined) await this.#discard(before.folder, verdict).catch(() => {});
+    if (before !== undefined) {
+      await this.#discard(before.folder, before.proof ?? verdict).catch(() => {});
+    }
     return this.reopen();
   }
 

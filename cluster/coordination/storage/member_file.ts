@@ -3,6 +3,7 @@
  *
  * @module
  */
+import type { Proof } from "../core/deletion.ts";
 import { type FileSystem, readIfPresent, writeAtomically } from "../../../kit/files/file_system.ts";
 import { IDENTITY } from "../codec.ts";
 import { MAX_PROTOCOL } from "../core/levels.ts";
@@ -14,7 +15,13 @@ export interface MemberFile extends MemberIdentity {
   /** The highest protocol level that this directory was used with. */
   readonly format: number;
   /** The folder of the log, and the cluster and name that it was made for. */
-  readonly log?: { readonly folder: string; readonly cluster: string; readonly nodeId: string };
+  readonly log?: {
+    readonly folder: string;
+    readonly cluster: string;
+    readonly nodeId: string;
+    /** Why it may be deleted, once the member has given it up. A crash may leave some of its files. */
+    readonly proof?: Proof;
+  };
 }
 
 const FILE = "member.json";

@@ -15,6 +15,8 @@ export class InheritedEpochs {
   /** The cluster and the incarnation for which {@link InheritedEpochs.update} has last looked. */
   #membership = "";
   #highest = 0;
+  /** The highest epoch of another history that this member has asked the cluster to pass. */
+  #foreign = 0;
 
   constructor(context: MemberContext, replicas: Replicas) {
     this.#context = context;
@@ -29,7 +31,20 @@ export class InheritedEpochs {
   /** Applies a state, after the replicas that it does not need have been dropped. */
   update(state: State): void {
     this.#advance(state);
+    this.#passForeign(state);
     this.#resignFenced(state);
+  }
+
+  /** A restored member may have led this one's replicas with versions that it had skipped to. */
+  #passForeign(state: State): void {
+    let epoch = 0;
+    for (const { replica } of this.#replicas.all.values()) epoch = Math.max(epoch, replica.epoch);
+    // An epoch that is only a little ahead is of a state that this member has yet to apply.
+    const known = Math.max(state.version + VERSIONS_PER_SECOND, this.#highest, this.#foreign);
+    if (epoch <= known || !hasFeature(state, "timelines")) return;
+    this.#foreign = epoch;
+    this.#context.propose({ type: "advance", past: epoch + VERSIONS_PER_SECOND })
+      .catch(() => {/* The member has closed. */});
   }
 
   /** The state would name the leader of any later epoch that it has issued itself. */
