@@ -4,7 +4,7 @@ import { bug, type ClusterBug, tripping } from "./cluster.ts";
 export const deletionBugs: readonly ClusterBug[] = tripping("no disk keeps", [
   bug("intact-member-deletes", "An intact member deletes its newer data beside restored ones.", [
     "cluster/store/server/replica_proofs.ts",
-    "return hasCommit(fork, lastWrite)",
+    "return hasCommit(fork, replica.lastWrite)",
     "return true",
   ]),
   bug("tail-dropped", "A member drops writes beyond a fork, whose commit it has not learned.", [
@@ -23,7 +23,8 @@ export const deletionBugs: readonly ClusterBug[] = tripping("no disk keeps", [
 export const asideBugs: readonly ClusterBug[] = tripping("no disk was harmed", [
   bug("late-member-sets-aside", "A member that starts late sets aside what the cluster has.", [
     "cluster/store/server/replica_proofs.ts",
-    "if (timelines.length === 0) {",
-    "if (true) {",
+    "const { replica } = local;",
+    "const { replica } = local, old = judgeWithoutTimelines(state, partition, local, start);" +
+    'if ("doubt" in old) return old;',
   ]),
 ]);

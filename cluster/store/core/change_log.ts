@@ -10,6 +10,9 @@ const MAX_PACKED_WRITE_BYTES = 512;
 /** With appends of 1 MiB, any smaller change fits a message behind the others. */
 const LONE_CHANGE_FACTOR = 16;
 
+/** The log remembers where this many epochs end. */
+export const MAX_EPOCH_ENDS = 32;
+
 /** `writes` is JSON. */
 type Packed = Omit<Change, "writes"> & { readonly writes: string };
 
@@ -33,6 +36,7 @@ export class ChangeLog {
   #bytes = 0;
   /** The changes up to here were considered for packing. */
   #packedIndex = 0;
+  #earlierEnds: readonly Mark[] = [];
   commitIndex: number = 0;
   uncommittedBytes: number = 0;
 
@@ -42,6 +46,11 @@ export class ChangeLog {
 
   get lastIndex(): number {
     return this.#trimmedIndex + this.#changes.size;
+  }
+
+  /** The last change of each recent epoch since the log was {@link reset}, trimmed or not. The oldest is first. */
+  get epochEnds(): readonly Mark[] {
+    return [...this.#earlierEnds, this.markAt(this.lastIndex)];
   }
 
   at(position: number): Change | undefined {
@@ -83,7 +92,13 @@ export class ChangeLog {
   put(change: Change): void {
     assert(change.position > this.commitIndex, "committed changes are never replaced");
     assert(change.position <= this.lastIndex + 1, "the log has no gap");
-    this.#truncate(change.position - 1);
+    if (change.epoch !== this.#lastEpoch || change.position <= this.lastIndex) {
+      this.#truncate(change.position - 1);
+      const last = this.markAt(this.lastIndex);
+      const ends = [...this.#earlierEnds.filter(({ position }) => position < last.position), last];
+      this.#earlierEnds = ends.filter(({ epoch }) => epoch !== change.epoch)
+        .slice(1 - MAX_EPOCH_ENDS);
+    }
     const bytes = bytesOfChange(change);
     this.#lastEpoch = change.epoch;
     this.#changes.push(change);
@@ -121,6 +136,7 @@ export class ChangeLog {
     assert(this.#changes.size === 0, "a reset frees every change");
     this.commitIndex = this.#packedIndex = this.#trimmedIndex = from.position;
     this.#trimmedEpoch = this.#lastEpoch = from.epoch;
+    this.#earlierEnds = [];
   }
 
   /**

@@ -31,9 +31,10 @@ export interface LeaderLog extends LeaderHistory {
 }
 
 /** A follower's report; `null` if it has commits on another timeline, or the report would be too large. */
-export function reportTail({ log, timelines }: Replica, leader: LeaderLog): TailReport | null {
+export function reportTail(replica: Replica, leader: LeaderLog): TailReport | null {
+  const { log } = replica;
   const { position, epoch } = leader.committed;
-  const sharedIndex = sharedIndexOf(findFork(timelines, leader));
+  const sharedIndex = sharedIndexOf(findFork(replica, leader));
   if (sharedIndex < log.commitIndex) return null;
   const isShared = position > log.commitIndex && position <= sharedIndex &&
     log.epochAt(position) === epoch;

@@ -319,7 +319,7 @@ export class Replica {
   /** Returns false if this log has commits that the leader's history lacks. */
   #compareHistory({ epoch, timelines }: Append): boolean {
     if (timelines === undefined) return true;
-    const fork = findFork(this.timelines, { epoch, timelines });
+    const fork = findFork(this, { epoch, timelines });
     const sharedIndex = sharedIndexOf(fork);
     this.#fork = fork;
     this.#foreignIndex = sharedIndex < this.log.lastIndex ? sharedIndex + 1 : Infinity;

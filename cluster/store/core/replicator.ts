@@ -99,9 +99,7 @@ export class Replicator {
   /** The timeline that would begin at the end of the log, if the assignment permits one. */
   get nextTimeline(): Timeline | undefined {
     const { epoch, timelineSource } = this.assignment;
-    const { log, timelines } = this.#replica;
-    return timelineSource &&
-      nextTimeline(timelines, log.markAt(log.lastIndex), epoch, timelineSource);
+    return timelineSource && nextTimeline(this.#replica, epoch, timelineSource);
   }
 
   update(assignment: Assignment): void {

@@ -8,13 +8,15 @@
  * ```
  *
  * A timeline begins with a change without writes, so it is replicated, committed and truncated like
- * any other. All changes before a partition's first timeline are on the root.
+ * any other. All changes before a partition's first timeline are on the root. Earlier releases have
+ * recorded no forks there, so two logs share the root only as far as they share one of its epochs.
  *
  * @module
  */
-import { count, listOf, record, type Shape, text } from "../../../kit/pure/shapes.ts";
+import { count, listOf, optional, record, type Shape, text } from "../../../kit/pure/shapes.ts";
 import { keyHash } from "../table/hash.ts";
 import { type Change, compareMarks, type Mark } from "./change.ts";
+import { MAX_EPOCH_ENDS } from "./change_log.ts";
 
 /** A part of a partition's history. Field names are part of the file format. */
 export interface Timeline {
@@ -25,6 +27,14 @@ export interface Timeline {
   readonly fork: Mark;
   /** The {@link TimelineSource.forkVersion} with which it began. */
   readonly version: number;
+  /** If the parent is the root: where the epochs before that of the fork end, as far as the leader knew. */
+  readonly earlier?: readonly Mark[];
+}
+
+/** What a replica knows of its own history. */
+export interface OwnHistory {
+  readonly timelines: readonly Timeline[];
+  readonly log: { readonly epochEnds: readonly Mark[] };
 }
 
 /** The history of a leader's log. */
@@ -58,26 +68,29 @@ const UNRELATED: Fork = { ownIndex: 0, leaderEnd: { position: 0, epoch: 0 } };
 /** Starts the `result` of a timeline's first change. That change has no request, so no caller gets it. */
 const TIMELINE_TAG = "\0timeline";
 
+const markShape = /* @__PURE__ */ record({ position: count, epoch: count });
 const timelineShape = /* @__PURE__ */ record({
   id: text,
   parent: text,
-  fork: /* @__PURE__ */ record({ position: count, epoch: count }),
+  fork: markShape,
   version: count,
+  earlier: /* @__PURE__ */ optional(/* @__PURE__ */ listOf(markShape, MAX_EPOCH_ENDS)),
 });
 
 /** Validates a list that a peer has sent. */
 export const timelinesShape: Shape = /* @__PURE__ */ listOf(timelineShape, MAX_TIMELINES);
 
-/** The timeline that a leader begins after `fork`. Each lease of an epoch computes the same one. */
+/** The timeline that a leader begins at the end of its log. Each lease of an epoch computes the same one. */
 export function nextTimeline(
-  timelines: readonly Timeline[],
-  fork: Mark,
+  { timelines, log: { epochEnds } }: OwnHistory,
   epoch: number,
   { processId, forkVersion }: TimelineSource,
 ): Timeline {
+  const fork = epochEnds.at(-1)!, earlier = timelines.length > 0 ? [] : epochEnds.slice(0, -1);
   const hash = keyHash(processId), name = `${epoch} ${fork.position}`;
   const id = [name, `${name} `].map((key) => hash(key, 0).toString(36).padStart(7, "0")).join("");
-  return { id, parent: timelines.at(-1)?.id ?? ROOT, fork, version: forkVersion };
+  const parent = timelines.at(-1)?.id ?? ROOT;
+  return { id, parent, fork, version: forkVersion, ...(earlier.length > 0 && { earlier }) };
 }
 
 /** The `result` of the change that begins a timeline. */
@@ -114,18 +127,35 @@ export function timelinesUpTo(
   return timelines.filter(({ fork }) => fork.position < position);
 }
 
-/** Compares the timelines of a replica with a leader's. */
-export function findFork(own: readonly Timeline[], { epoch, timelines }: LeaderHistory): Fork {
+/** Compares the history of a replica with a leader's. One without timelines is taken to have all of the root. */
+export function findFork(own: OwnHistory, { epoch, timelines }: LeaderHistory): Fork {
   const leaderEnds = new Map(timelines.map(({ parent, fork }) => [parent, fork]));
   leaderEnds.set(timelines.at(-1)?.id ?? ROOT, { position: Infinity, epoch });
-  const current = leaderEnds.get(own.at(-1)?.id ?? ROOT);
+  const current = leaderEnds.get(own.timelines.at(-1)?.id ?? ROOT);
+  const isOnRoot = own.timelines.length === 0;
+  if (isOnRoot && timelines.length > 0) return forkOfRoot(own.log.epochEnds, rootEnds(timelines));
   if (current !== undefined) return { ownIndex: Infinity, leaderEnd: current };
-  const left = own.findLast(({ parent }) => leaderEnds.has(parent));
+  const left = own.timelines.findLast(({ parent }) => leaderEnds.has(parent));
   if (left === undefined) return UNRELATED;
   const leaderEnd = leaderEnds.get(left.parent)!;
-  // The root records no forks, so a later epoch on it may have begun at any position.
-  if (left.parent === ROOT && leaderEnd.epoch > left.fork.epoch) return UNRELATED;
-  return { ownIndex: left.fork.position, leaderEnd };
+  if (left.parent !== ROOT) return { ownIndex: left.fork.position, leaderEnd };
+  return forkOfRoot(
+    rootEnds(own.timelines),
+    timelines.length > 0 ? rootEnds(timelines) : [leaderEnd],
+  );
+}
+
+function rootEnds([first]: readonly Timeline[]): readonly Mark[] {
+  return first?.parent === ROOT ? [...first.earlier ?? [], first.fork] : [];
+}
+
+/** One leader has written an epoch, so two logs that have some of it agree until the shorter part ends. */
+function forkOfRoot(ownEnds: readonly Mark[], leaderEnds: readonly Mark[]): Fork {
+  for (const { position, epoch } of ownEnds.toReversed()) {
+    const leaderEnd = leaderEnds.find((end) => end.epoch === epoch);
+    if (leaderEnd !== undefined) return { ownIndex: position, leaderEnd };
+  }
+  return UNRELATED;
 }
 
 /** The last position up to which equal marks in both logs are the same change. */

@@ -65,13 +65,9 @@ export class DamagedFolders {
 }
 
 /** Whether a leader's history has all that a replica may have acknowledged. */
-function isInHistory(
-  { timelines, lastWrite, log }: Replica,
-  history: LeaderHistory,
-): boolean {
-  // Earlier releases have recorded no forks, so their logs cannot be compared.
-  if (timelines.length === 0) return false;
-  const fork = findFork(timelines, history);
+function isInHistory(replica: Replica, history: LeaderHistory): boolean {
+  const { lastWrite, log } = replica;
+  const fork = findFork(replica, history);
   return hasCommit(fork, lastWrite) &&
     log.after(log.commitIndex, Infinity).every((change) =>
       change.writes.length === 0 || settlesChange(fork, change)

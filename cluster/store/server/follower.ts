@@ -160,8 +160,8 @@ export class Follower {
       return local.replica.step(start);
     }
     if (local?.id !== start.to && !isAssigned) return this.#missing(partition);
-    // The leader has yet to apply the state in which the level rose, or this member got its disk.
-    if (start.timelines === undefined && this.#needsHistory(partition)) return undefined;
+    // The leader has yet to begin a timeline, since the level has just risen or this member got its disk.
+    if (!start.timelines?.length && this.#needsHistory(partition)) return undefined;
     if (!budget.admitSnapshot(partition, start.bytes, this.#isRepair(partition))) return undefined;
     if (local?.id !== start.to) {
       this.#drop(partition, start);
@@ -208,8 +208,9 @@ export class Follower {
   #judge(
     partition: number,
     start: SnapshotStart | undefined,
-    history: LeaderHistory | undefined = start?.timelines &&
-      { epoch: start.epoch, timelines: start.timelines },
+    history: LeaderHistory | undefined = start?.timelines?.length
+      ? { epoch: start.epoch, timelines: start.timelines }
+      : undefined,
   ): Judge {
     const { state } = this.#options.assignments;
     return (local) => judgeReplica(state, partition, local, start, history);

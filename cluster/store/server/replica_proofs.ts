@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { type Doubt, isProof, type Proof } from "../../coordination/core/deletion.ts";
+import type { Doubt, Proof } from "../../coordination/core/deletion.ts";
 import {
   type Departed,
   departureOf,
@@ -31,17 +31,14 @@ export function judgeReplica(
 ): Proof | Doubt | Placed {
   const verdict = judgeByState(state, partition, local);
   if (verdict !== undefined) return verdict;
-  const { timelines, lastWrite } = local.replica;
-  // Earlier releases have recorded no forks, so their evidence counts for what they wrote.
-  if (timelines.length === 0) {
-    const verdict = judgeWithoutTimelines(state, partition, local, start);
-    if (history === undefined || !isProof(verdict)) return verdict;
-  }
+  const { replica } = local;
   if (history === undefined) {
-    return doubtOf(partition, "has continued from a disk of an earlier release");
+    return replica.timelines.length === 0
+      ? judgeWithoutTimelines(state, partition, local, start)
+      : doubtOf(partition, "has continued from a disk of an earlier release");
   }
-  const fork = findFork(timelines, history);
-  return hasCommit(fork, lastWrite)
+  const fork = findFork(replica, history);
+  return hasCommit(fork, replica.lastWrite)
     ? { fork }
     : doubtOf(partition, "has continued from a history that lacks commits of this replica");
 }

@@ -102,9 +102,17 @@ describe("the proof for deleting a replica", () => {
     it("is missing if the leader has none", () =>
       assertEquals(dropped(undefined), ["copy", "drop"]));
 
-    it("also needs the earlier evidence for a replica that has none", () => {
-      const history = { epoch: 30, timelines: [{ ...A, fork: { position: 9, epoch: 25 } }] };
-      assertEquals(dropped(history, []), ["copy", "drop"]);
+    it("depends on the end of a shared epoch for a replica that has none", () => {
+      const ending = (position, epoch) => ({
+        epoch: 30,
+        timelines: [{ ...A, fork: { position: 9, epoch: 25 }, earlier: [{ position, epoch }] }],
+      });
+      assertEquals([[5, 20], [4, 20], [2, 20], [5, 21]].map((end) => dropped(ending(...end), [])), [
+        ["drop"],
+        [[5], "drop"],
+        ["copy", "drop"],
+        ["copy", "drop"],
+      ]);
     });
   });
 

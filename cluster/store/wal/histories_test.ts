@@ -7,6 +7,7 @@ import { runtimeOf, withDisks } from "./_harness.ts";
 import { recover } from "./folder.ts";
 
 const KEYS = range(24).map((i) => `key${i}`);
+const UPGRADED = { maxProtocol: 9 };
 const write = (member, value) => Promise.all(KEYS.map((key) => member.store("s").set(key, value)));
 const read = (member) => Promise.all(KEYS.map((key) => member.store("s").get(key)));
 const all = (value) => KEYS.map(() => value);
@@ -35,9 +36,9 @@ async function three(options) {
 }
 
 describe("an intact member that meets two restored ones", () => {
-  for (const lateMs of [0, 90_000]) {
-    it(`sets its newer data aside, ${lateMs} ms after they have written`, async () => {
-      const { world, disks, join, members } = await three();
+  for (const [lateMs, maxProtocol] of [[0, 9], [90_000, 9], [150_000, 8]]) {
+    it(`sets its newer data of level ${maxProtocol} aside, ${lateMs} ms after they have written`, async () => {
+      const { world, disks, join, members } = await three({ maxProtocol });
       const restores = [..."ab"].map((name) => disks.get(name).snapshot());
       await members[1].close();
       await join("b");
@@ -46,11 +47,11 @@ describe("an intact member that meets two restored ones", () => {
       await world.advance(2_000);
       for (const name of "abc") world.crash(name);
       for (const restore of restores) restore();
-      const [a] = await Promise.all([join("a"), join("b")]);
+      const [a] = await Promise.all([join("a", UPGRADED), join("b", UPGRADED)]);
       // These take the positions of the lost writes, and more.
       for (const _ of range(3)) await write(a, "forked");
       await world.advance(lateMs);
-      await join("c");
+      await join("c", UPGRADED);
       await world.advance(20_000);
       assertEquals([await read(a), a.health.status], [all("forked"), "degraded"]);
       assertEquals(await dataAside(disks.get("c")), ["data-1"]);
@@ -115,13 +116,15 @@ describe("a replica that was cut off while its peers went back in time", () => {
 });
 
 describe("a member that starts after its eviction", () => {
-  for (const late of "abc") {
-    it(`sets nothing aside after a clean stop of all, if it is "${late}"`, async () => {
-      const { world, disks, join, members } = await three();
+  for (const [late, maxProtocol] of [..."abc"].flatMap((name) => [[name, 9], [name, 8]])) {
+    it(`sets nothing aside after a clean stop of all at level ${maxProtocol}, if it is "${late}"`, async () => {
+      const { world, disks, join, members } = await three({ maxProtocol });
+      // With this much data, no compaction drops the epochs that a member of level 8 has missed.
+      if (maxProtocol === 8) await members[0].store("padding").set("k", "x".repeat(100_000));
       for (const one of members.toReversed()) await one.close(), await world.advance(1_000);
-      const starts = [..."abc".replace(late, "")].map((name) => join(name));
+      const starts = [..."abc".replace(late, "")].map((name) => join(name, UPGRADED));
       await world.advance(150_000);
-      const [last] = await Promise.all([join(late), ...starts]);
+      const [last] = await Promise.all([join(late, UPGRADED), ...starts]);
       await world.advance(30_000);
       assertEquals([await read(last), last.health.reasons], [all("open"), []]);
       for (const disk of disks.values()) assertEquals(await dataAside(disk), []);

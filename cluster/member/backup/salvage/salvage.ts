@@ -9,7 +9,7 @@ import { versionAt, VERSIONS_PER_SECOND } from "../../../coordination/core/versi
 import { compareMarks } from "../../../store/core/change.ts";
 import { isCollectionKey, isGrouped, namespaceOf, TOMBSTONES } from "../../../store/core/keys.ts";
 import { chunksOf } from "../../../store/core/snapshot.ts";
-import { findFork, settlesChange, type Timeline } from "../../../store/core/timelines.ts";
+import { findFork, type OwnHistory, settlesChange } from "../../../store/core/timelines.ts";
 import type { Damage } from "../../../store/wal/read_only.ts";
 import type { Service } from "../../service.ts";
 import { encodeFrame, writeBackup } from "../format.ts";
@@ -94,6 +94,7 @@ export async function salvage(
           storedSince,
           last: one.last,
           timelines: replica.timelines,
+          log: { epochEnds: replica.log.epochEnds },
         });
       }
       for (const key of one.writtenKeys) written.set(key, partition);
@@ -168,12 +169,10 @@ function addMissing(
   }
 }
 
-interface History extends Pick<StoredReplica, "partition" | "source" | "storedSince" | "last"> {
-  readonly timelines: readonly Timeline[];
-}
+type History = OwnHistory & Pick<StoredReplica, "partition" | "source" | "storedSince" | "last">;
 
 function hasDiverged(one: History, { storedSince, last, replica }: StoredReplica): boolean {
-  const fork = findFork(one.timelines, { epoch: last.epoch, timelines: replica.timelines });
+  const fork = findFork(one, { epoch: last.epoch, timelines: replica.timelines });
   return one.storedSince === storedSince && !settlesChange(fork, one.last);
 }
 

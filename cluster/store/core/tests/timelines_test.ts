@@ -3,6 +3,7 @@ import { assert, assertEquals, assertNotEquals } from "@std/assert";
 import fc from "fast-check";
 import { describe, it } from "node:test";
 import { newReplica, TestLeader } from "../_harness.ts";
+import { MAX_EPOCH_ENDS } from "../change_log.ts";
 import { recordsOf } from "../snapshot.ts";
 import {
   encodeTimeline,
@@ -65,7 +66,6 @@ function first(writes = 0) {
 const tailOf = ({ log }) => log.after(log.commitIndex, Infinity).filter((one) => one.writes[0]);
 const keysOf = (replica) =>
   new Set([...replica.entries.keys(), ...tailOf(replica).map(({ writes }) => writes[0][0])]);
-const forkOf = (own, leader) => findFork(own.timelines, leader);
 
 /** Disks, each a restart from an earlier one, and two of them. */
 const pairs = fc.tuple(
@@ -87,7 +87,7 @@ describe("a comparison of histories", () => {
   it("finds exactly the writes that the leader lacks, although epochs and positions repeat", () => {
     fc.assert(fc.property(pairs, ([own, disk]) => {
       const leader = restarted(disk);
-      const kept = keysOf(leader), fork = forkOf(own, write(leader, 3));
+      const kept = keysOf(leader), fork = findFork(own, write(leader, 3));
       assertEquals(
         hasCommit(fork, own.lastWrite),
         [...own.entries.keys()].every((key) => kept.has(key)),
@@ -122,13 +122,13 @@ describe("a comparison of histories", () => {
   it("takes commits without writes for nothing", () => {
     const disk = first(2);
     const [late, leader] = [restarted(restarted(disk)), write(restarted(disk), 1)];
-    assert(hasCommit(forkOf(loaded(late), leader), loaded(late).lastWrite));
+    assert(hasCommit(findFork(loaded(late), leader), loaded(late).lastWrite));
   });
 
   it("trusts a later leader of the same timeline with a tail, but not with a commit", () => {
     const leader = first(1), own = write(loaded(leader), 3, { commits: false });
     lead(leader);
-    const fork = forkOf(own, restarted(write(leader, 0)));
+    const fork = findFork(own, restarted(write(leader, 0)));
     assert(tailOf(own).every((change) => settlesChange(fork, change)));
     assertEquals(hasCommit(fork, write(own, 0).lastWrite), false);
   });
@@ -137,30 +137,74 @@ describe("a comparison of histories", () => {
     const own = loaded(write(first(), 1, { commits: false })), [change] = tailOf(own);
     const leader = restarted(own);
     lead(own, { minInSync: 2 });
-    assert(settlesChange(forkOf(own, leader), change));
+    assert(settlesChange(findFork(own, leader), change));
   });
 
   it("finds a commit that has replaced the tail from which the leader forked", () => {
     const own = first(1), disk = write(loaded(own), 5, { commits: false });
     lead(own);
-    assertEquals(hasCommit(forkOf(write(own, 1), restarted(disk)), own.lastWrite), false);
+    assertEquals(hasCommit(findFork(write(own, 1), restarted(disk)), own.lastWrite), false);
   });
 
   it("does not trust a leader with the commits of a later epoch", () => {
     const own = first(1), leader = loaded(own);
-    assert(hasCommit(forkOf(write(own, 1), leader), own.lastWrite));
+    assert(hasCommit(findFork(write(own, 1), leader), own.lastWrite));
     lead(own);
-    assertEquals(hasCommit(forkOf(write(own, 1), leader), own.lastWrite), false);
+    assertEquals(hasCommit(findFork(write(own, 1), leader), own.lastWrite), false);
   });
 
   it("reaches back for a bounded number of timelines", () => {
     const own = first(1);
     let leader = own;
     for (let i = 0; i < MAX_TIMELINES; i++) leader = restarted(leader);
-    assert(hasCommit(forkOf(own, leader), own.lastWrite));
+    assert(hasCommit(findFork(own, leader), own.lastWrite));
     leader = restarted(leader);
     assertEquals(leader.timelines.length, MAX_TIMELINES);
-    assertEquals(hasCommit(forkOf(own, leader), own.lastWrite), false);
+    assertEquals(hasCommit(findFork(own, leader), own.lastWrite), false);
+  });
+
+  it("places a replica from before the upgrade by the epochs that both logs remember", () => {
+    const steps = fc.array(fc.tuple(fc.nat(), fc.nat(2), fc.nat(2)), { maxLength: 8 });
+    fc.assert(fc.property(steps, fc.nat(), fc.nat(), fc.boolean(), (steps, a, b, isUpgraded) => {
+      // A disk is its records. Each step continues an earlier one in an epoch of its own.
+      const disks = [[]];
+      const replay = (records) => {
+        const replica = newReplica();
+        for (const record of records) replica.apply(record);
+        return replica;
+      };
+      for (const [i, [from, committed, uncommitted]] of steps.entries()) {
+        const records = [...disks[from % disks.length]], replica = replay(records);
+        replica.persist = (record) => records.push(record);
+        lead(replica, { epoch: i + 1, timelineSource: undefined });
+        disks.push([...records], write(replica, committed) && [...records]);
+        disks.push(write(replica, uncommitted, { commits: false }) && records);
+      }
+      const [own, leader] = [a, b].map((i) => replay(disks[i % disks.length]));
+      const [kept, tail, keys] = [keysOf(leader), tailOf(own), [...own.entries.keys()]];
+      const { lastWrite } = own;
+      lead(leader, { epoch: 20 });
+      if (isUpgraded) lead(own, { epoch: 21, minInSync: 2 });
+      const fork = findFork(own, loaded(write(leader, 30)));
+      assertEquals(hasCommit(fork, lastWrite), keys.every((key) => kept.has(key)));
+      for (const change of tail) {
+        assertEquals(settlesChange(fork, change), kept.has(change.writes[0][0]));
+      }
+    }));
+  });
+
+  it("remembers a bounded number of those epochs, and none that was truncated", () => {
+    const replica = newReplica();
+    const put = (position, epoch) => replica.put({ position, epoch, timeMs: 0, writes: [] });
+    const ends = () => replica.log.epochEnds.map(({ position, epoch }) => [position, epoch]);
+    for (const mark of [[1, 1], [2, 1], [3, 2], [4, 3], [2, 4]]) put(...mark);
+    assertEquals(ends(), [[0, 0], [1, 1], [2, 4]]);
+    put(2, 1);
+    assertEquals(ends(), [[0, 0], [2, 1]]);
+    for (let i = 3; i < 100; i++) put(i, i);
+    assertEquals([ends().length, ends().at(-2)], [MAX_EPOCH_ENDS, [98, 98]]);
+    replica.clear({ position: 7, epoch: 5 });
+    assertEquals(ends(), [[7, 5]]);
   });
 
   it("doubts a fork from before the upgrade, which no timeline records", () => {
@@ -168,12 +212,12 @@ describe("a comparison of histories", () => {
     lead(old, { timelineSource: undefined });
     const [own, leader] = [loaded(write(old, 1)), loaded(old)];
     assertEquals(own.timelines, []);
-    assert(hasCommit(forkOf(own, restarted(old)), own.lastWrite));
+    assert(hasCommit(findFork(own, restarted(old)), own.lastWrite));
     const upgraded = restarted(write(own, 1));
-    assert(hasCommit(forkOf(upgraded, restarted(own)), upgraded.lastWrite));
+    assert(hasCommit(findFork(upgraded, restarted(own)), upgraded.lastWrite));
     lead(leader, { timelineSource: undefined });
     assertEquals(
-      hasCommit(forkOf(upgraded, restarted(write(leader, 5))), upgraded.lastWrite),
+      hasCommit(findFork(upgraded, restarted(write(leader, 5))), upgraded.lastWrite),
       false,
     );
   });
