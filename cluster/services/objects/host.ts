@@ -4,7 +4,7 @@ import { pause } from "../../../kit/scheduling/clock_waits.ts";
 import { Gateway } from "./gateway/gateway.ts";
 import type { Kind } from "./kind.ts";
 import { DRAIN_TIMEOUT_MS, TICK_MS } from "./limits.ts";
-import { Owner } from "./owner/owner.ts";
+import { memoryOf, Owner } from "./owner/owner.ts";
 import { HighestSequences } from "../../../kit/pure/request_order.ts";
 import { refuseLateCalls } from "./wire/late_calls.ts";
 import { type Link, LocalLink } from "./wire/link.ts";
@@ -33,7 +33,7 @@ export class Host {
       refuseLateCalls(link, clients);
     };
     const connect = serveLinks(context, accept);
-    this.gateway = new Gateway(context, (addr) => {
+    this.gateway = new Gateway(context, () => memoryOf(context), (addr) => {
       if (addr !== undefined) return connect(addr);
       const link = new LocalLink(context);
       accept(link.other);

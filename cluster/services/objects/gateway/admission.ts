@@ -4,6 +4,7 @@
  * @module
  */
 import { CALL_TIMEOUT_MS } from "../../../coordination/core/timing.ts";
+import type { ProcessMemory } from "../../../store/memory/default_budget.ts";
 import type { Clock } from "../../../../kit/clock.ts";
 import { type Chain, chains } from "../chain.ts";
 import { HistorySize, OPENING_BYTES } from "../history_size.ts";
@@ -20,10 +21,16 @@ const MAX_UNREAD_BYTES = 128 * MIB;
 /** A socket with no more than this has read its history. */
 const CAUGHT_UP_BYTES = 64 * 1024;
 
+/** A socket that needs longer for its history is slow. It leaves its object's budget to the sockets behind it. */
+const SLOW_AFTER_MS = 500;
+/** The slow sockets of all objects may leave this share of the process's memory unread. */
+const SLOW_SHARE = 1 / 16;
+
 /** The recent sockets of one object. */
 interface Arrivals {
   readonly history: HistorySize;
-  readonly unread: Set<GatewaySocket>;
+  /** Each with the time at which it was accepted. */
+  readonly unread: Map<GatewaySocket, number>;
   unreadBytes: number;
   isRecent: boolean;
 }
@@ -35,10 +42,15 @@ export class Admission {
   readonly #arrivals = new Map<string, Arrivals>();
   /** Each handler has windows of its own, since the calls of other chains may be waiting for it. */
   readonly #chainIds = new WeakMap<Chain, number>();
+  readonly #slow = new Set<GatewaySocket>();
+  readonly #clock: Clock;
+  readonly #memory: () => ProcessMemory;
   #lastChainId = 0;
   #unreadBytes = 0;
 
-  constructor(clock: Clock) {
+  constructor(clock: Clock, memory: () => ProcessMemory) {
+    this.#clock = clock;
+    this.#memory = memory;
     const timeoutMs = CALL_TIMEOUT_MS;
     this.#calls = new Windows({ clock, timeoutMs, sizeOf: () => MAX_REQUESTS });
     this.#opens = new Windows({ clock, timeoutMs, sizeOf: (id) => this.#openWindowSize(id) });
@@ -64,18 +76,19 @@ export class Admission {
   accepted(socket: GatewaySocket): void {
     const id = idOf(socket.target), { unreadBytes } = socket;
     const arrivals = this.#arrivals.get(id) ??
-      { history: new HistorySize(), unread: new Set(), unreadBytes: 0, isRecent: true };
+      { history: new HistorySize(), unread: new Map(), unreadBytes: 0, isRecent: true };
     this.#arrivals.set(id, arrivals);
     this.#measure(arrivals);
     arrivals.isRecent = true;
     arrivals.history.record(unreadBytes);
     if (unreadBytes <= CAUGHT_UP_BYTES) return;
-    arrivals.unread.add(socket);
+    arrivals.unread.set(socket, this.#clock.now());
     arrivals.unreadBytes += unreadBytes;
     this.#unreadBytes += unreadBytes;
   }
 
   tick(): void {
+    if (this.#unreadBytes > 0 || this.#slow.size > 0) this.#separateSlow();
     for (const [id, arrivals] of this.#arrivals) {
       this.#measure(arrivals);
       if (!arrivals.isRecent && arrivals.unread.size === 0) this.#arrivals.delete(id);
@@ -90,9 +103,29 @@ export class Admission {
     this.#opens.flush();
   }
 
+  #separateSlow(): void {
+    const { heapLimitBytes, containerLimitBytes } = this.#memory();
+    const beforeMs = this.#clock.now() - SLOW_AFTER_MS;
+    let freeBytes = SLOW_SHARE * Math.min(heapLimitBytes, containerLimitBytes);
+    for (const socket of this.#slow) {
+      const { unreadBytes } = socket;
+      if (unreadBytes > CAUGHT_UP_BYTES) freeBytes -= unreadBytes;
+      else this.#slow.delete(socket);
+    }
+    for (const { unread } of this.#arrivals.values()) {
+      for (const [socket, acceptedMs] of unread) {
+        const { unreadBytes } = socket;
+        if (acceptedMs > beforeMs || unreadBytes > freeBytes) continue;
+        freeBytes -= unreadBytes;
+        unread.delete(socket);
+        this.#slow.add(socket);
+      }
+    }
+  }
+
   #measure(arrivals: Arrivals): void {
     let sum = 0;
-    for (const socket of arrivals.unread) {
+    for (const socket of arrivals.unread.keys()) {
       const { unreadBytes } = socket;
       if (unreadBytes > CAUGHT_UP_BYTES) sum += unreadBytes;
       else arrivals.unread.delete(socket);

@@ -4,6 +4,7 @@ import { LogThrottle } from "../../../../kit/logger.ts";
 import { Tally } from "../../../../kit/pure/tally.ts";
 import { GATEWAY_TIMEOUT_MS } from "../limits.ts";
 import type { Link } from "../wire/link.ts";
+import type { ProcessMemory } from "../../../store/memory/default_budget.ts";
 import { Admission } from "./admission.ts";
 import { ClosingSockets } from "./closing.ts";
 import { type ConnectionHost, OwnerConnection } from "./owner_connection.ts";
@@ -48,11 +49,15 @@ export class Gateway implements ConnectionHost, RouteHost {
   #resumedMs = -Infinity;
 
   /** @param connect Opens a link to the member at an address, or to this member. */
-  constructor(context: Engine, connect: (addr: string | undefined) => Link) {
+  constructor(
+    context: Engine,
+    memory: () => ProcessMemory,
+    connect: (addr: string | undefined) => Link,
+  ) {
     this.#context = context;
     this.clock = context.clock;
     this.closing = new ClosingSockets(context.clock);
-    this.admission = new Admission(context.clock);
+    this.admission = new Admission(context.clock, memory);
     this.#connect = connect;
     this.#tickedMs = context.clock.now();
     this.#processId = Math.floor(context.random() * 2 ** 52);

@@ -15,8 +15,13 @@ import type { MemberEngine } from "../../../member/runtime_context.ts";
 import type { ComponentKey } from "../../../coordination/components.ts";
 import { type ProcessMemory, processMemory } from "../../../store/memory/default_budget.ts";
 
-/** The memory that bounds a member's activations. */
+/** The memory that bounds a member's activations, and what its slow sockets leave unread. */
 export const PROCESS_MEMORY: ComponentKey<ProcessMemory> = { name: "process memory" };
+
+/** Reads the limits at their first use, since that loads a module. */
+export function memoryOf({ components }: MemberEngine): ProcessMemory {
+  return components.get(PROCESS_MEMORY, processMemory);
+}
 
 /** The part of a member that runs the objects of the partitions that it leads. */
 export class Owner implements ConnectionOwner {
@@ -34,7 +39,7 @@ export class Owner implements ConnectionOwner {
     this.services = new OwnerServices(context);
     this.pools = new ActivationPools(
       new ActivationLimit(
-        () => context.components.get(PROCESS_MEMORY, processMemory),
+        () => memoryOf(context),
         (limit) =>
           this.services.warn(
             "memory is nearly full, so idle objects are deactivated early: give the process more memory, or keep less in each object",

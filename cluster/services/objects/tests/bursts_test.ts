@@ -3,9 +3,12 @@ import { assert, assertEquals, assertLessOrEqual } from "@std/assert";
 import fc from "fast-check";
 import { describe, it } from "node:test";
 import { Client } from "../../../../sim/objects/client.ts";
+import { internalsOf } from "../../../member/internals.ts";
+import { processMemory } from "../../../store/memory/default_budget.ts";
 import { OPENING_BYTES } from "../history_size.ts";
 import { MAX_REQUESTS, MIB } from "../limits.ts";
 import { Copies } from "../owner/copies.ts";
+import { PROCESS_MEMORY } from "../owner/owner.ts";
 import { PAUSE_BYTES } from "../owner/unsent.ts";
 import { Deliveries } from "../wire/deliveries.ts";
 import { RemoteLink } from "../wire/link.ts";
@@ -99,7 +102,7 @@ describe("a storm of sockets", () => {
   const LINES = 10, LINE_LENGTH = 100_000;
 
   /** A room whose sockets each get a history of their own. */
-  async function room({ members = 3, isAsync = false, writes = false } = {}) {
+  async function room({ members = 3, isAsync = false, writes = false, memoryMib = 4_096 } = {}) {
     const seen = { opens: 0, running: 0, peakOpens: 0, peakUnsent: 0, events: [] };
     const env = await new TestCluster(({ sockets, storage }, { sleep }) => {
       const send = (socket, count) => {
@@ -123,6 +126,13 @@ describe("a storm of sockets", () => {
         },
       };
     }).start(members);
+    const memory = {
+      ...processMemory(),
+      heapLimitBytes: Infinity,
+      containerLimitBytes: memoryMib * MIB,
+    };
+    const { components } = internalsOf(env.gateway.cluster, "test").running("test");
+    components.get(PROCESS_MEMORY, () => memory);
     return { env, seen };
   }
 
@@ -151,8 +161,22 @@ describe("a storm of sockets", () => {
     });
   }
 
-  it("waits at its gateway while the clients read slowly, and then gets 503", async () => {
-    const { env, seen } = await room();
+  it("lets a fast client pass slow ones, while those fit a sixteenth of the memory", async () => {
+    const { env, seen } = await room({ memoryMib: 16 * 200 });
+    const slowOnes = (count) =>
+      range(count).map(() => Object.assign(counting(), { unreadBytes: MIB }));
+    const [first, { nowMs }] = [slowOnes(190), env];
+    const clients = await Promise.all([...first, counting()].map((one) => one.connect(env.k)));
+    assert(clients.every(({ count }) => count === LINES) && env.nowMs - nowMs < 3_000);
+    const connected = slowOnes(150).map((one) => one.connect(env.k));
+    await env.advance(5_000);
+    assert(seen.opens >= 200 + 32 && seen.opens <= 201 + 64, `${seen.opens} have opened`);
+    for (const one of first) one.unreadBytes = 0;
+    assert((await Promise.all(connected)).every(({ count }) => count === LINES));
+  });
+
+  it("waits at a small gateway while the clients read slowly, and then gets 503", async () => {
+    const { env, seen } = await room({ memoryMib: 15 });
     const clients = range(150).map(() => Object.assign(counting(), { unreadBytes: MIB }));
     const connected = clients.map((one) => one.connect(env.k));
     await env.advance(5_000);
