@@ -26,7 +26,7 @@ import {
   waitersOf,
 } from "../../dashboard/core/inventory_words.ts";
 import { percent, size } from "../../dashboard/core/words.ts";
-import type { JobStatus } from "../../kit/pure/job_status.ts";
+import type { JobStatus } from "../../dashboard/core/job_status.ts";
 import { listed, shown } from "../../kit/pure/words.ts";
 import { Failure, type Outcome } from "../failure.ts";
 import { PROGRAM } from "../grammar.ts";

@@ -10,7 +10,7 @@ import {
   type Inventory,
   MAX_LISTED,
 } from "../../dashboard/core/inventory.ts";
-import { BULLMQ_STATES } from "../../kit/pure/bullmq_status.ts";
+import { BULLMQ_STATES } from "../../dashboard/core/bullmq_status.ts";
 import {
   isUnserved,
   oldestReadyOf,

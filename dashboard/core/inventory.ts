@@ -3,8 +3,8 @@
  *
  * @module
  */
-import type { BullmqQueueStatus } from "../../kit/pure/bullmq_status.ts";
-import type { JobStatus } from "../../kit/pure/job_status.ts";
+import type { BullmqQueueStatus } from "./bullmq_status.ts";
+import type { JobStatus } from "./job_status.ts";
 
 export type { BullmqQueueStatus };
 

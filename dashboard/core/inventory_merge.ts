@@ -3,11 +3,11 @@
  *
  * @module
  */
-import type { JobStatus } from "../../kit/pure/job_status.ts";
+import type { JobStatus } from "./job_status.ts";
 import { compareNames } from "../../kit/pure/names.ts";
 import { flag, number, optional, record, type Shape, text } from "../../kit/pure/shapes.ts";
 import { date, list } from "./checks.ts";
-import { BULLMQ_STATES } from "../../kit/pure/bullmq_status.ts";
+import { BULLMQ_STATES } from "./bullmq_status.ts";
 import {
   type BullmqQueueStatus,
   type HolderStatus,

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { JobStatus, RunStatus } from "../../kit/pure/job_status.ts";
+import type { JobStatus, RunStatus } from "./job_status.ts";
 import { listed, shown } from "../../kit/pure/words.ts";
 import type {
   BullmqQueueStatus,

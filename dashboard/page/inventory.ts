@@ -3,8 +3,8 @@
  *
  * @module
  */
-import type { JobStatus, RunStatus } from "../../kit/pure/job_status.ts";
-import { BULLMQ_STATES } from "../../kit/pure/bullmq_status.ts";
+import type { JobStatus, RunStatus } from "../core/job_status.ts";
+import { BULLMQ_STATES } from "../core/bullmq_status.ts";
 import {
   collectionsOf,
   type HolderStatus,

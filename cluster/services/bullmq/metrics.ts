@@ -4,7 +4,7 @@
  * @module
  */
 import type { BullmqQueueStatus } from "../../../dashboard/core/inventory.ts";
-import { BULLMQ_STATES } from "../../../kit/pure/bullmq_status.ts";
+import { BULLMQ_STATES } from "../../../dashboard/core/bullmq_status.ts";
 import { NamedCounters } from "../../../kit/pure/named_counters.ts";
 import type { Sample } from "../../../metrics/_pulled.ts";
 import type { ServiceContext } from "../../member/service.ts";

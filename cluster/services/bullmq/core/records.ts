@@ -7,7 +7,7 @@
  *
  * @module
  */
-import { BULLMQ_STATES } from "../../../../kit/pure/bullmq_status.ts";
+import { BULLMQ_STATES } from "../../../../dashboard/core/bullmq_status.ts";
 import { BULLMQ } from "../../../store/core/keys.ts";
 import type { Place } from "./ordered_set.ts";
 

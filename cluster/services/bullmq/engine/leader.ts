@@ -15,7 +15,7 @@ import type { Queue } from "../core/queue.ts";
 import { JOB_STATES } from "../core/records.ts";
 import type { Moment } from "../core/transaction.ts";
 import { LockClock } from "./lock_clock.ts";
-import type { BullmqQueueStatus } from "../../../../kit/pure/bullmq_status.ts";
+import type { BullmqQueueStatus } from "../../../../dashboard/core/bullmq_status.ts";
 import { memoryOf } from "./memory.ts";
 import type { Wait, Wakeup } from "./method.ts";
 import { Waiters } from "./waiters.ts";

@@ -5,7 +5,7 @@
  */
 import type { ComponentKey } from "../../../coordination/components.ts";
 import type { HostingService } from "../../../member/procedures/procedure_host.ts";
-import type { BullmqQueueStatus } from "../../../../kit/pure/bullmq_status.ts";
+import type { BullmqQueueStatus } from "../../../../dashboard/core/bullmq_status.ts";
 import { jsonMethod, type Method } from "../../../../transport/rpc/method.ts";
 import type { QueueEvent } from "../core/event_stream.ts";
 

@@ -1,4 +1,4 @@
-import type { RunStatus } from "../../../../kit/pure/job_status.ts";
+import type { RunStatus } from "../../../../dashboard/core/job_status.ts";
 import type { RunGrant } from "./grant.ts";
 
 /** How many attempts a job's record keeps. */

@@ -1,5 +1,5 @@
 import { assert } from "../../../../kit/pure/assert.ts";
-import type { JobStatus } from "../../../../kit/pure/job_status.ts";
+import type { JobStatus } from "../../../../dashboard/core/job_status.ts";
 import { Timetable } from "../../../../kit/pure/timetable.ts";
 import { type History, MAX_RUNS, runOf } from "./history.ts";
 import { type Assignment, isSameSchedule, type Plan } from "./declarations.ts";

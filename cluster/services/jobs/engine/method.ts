@@ -1,4 +1,4 @@
-import type { JobStatus } from "../../../../kit/pure/job_status.ts";
+import type { JobStatus } from "../../../../dashboard/core/job_status.ts";
 import type { AnyGrant } from "../core/grant.ts";
 import type { ClientTicket } from "../core/locks.ts";
 import { jsonMethod, type Method } from "../../../../transport/rpc/method.ts";

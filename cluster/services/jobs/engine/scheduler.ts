@@ -1,6 +1,6 @@
 import { backendOf } from "../../../coordination/coordination.ts";
 import { memberWithSession } from "../../../coordination/core/state.ts";
-import type { JobStatus } from "../../../../kit/pure/job_status.ts";
+import type { JobStatus } from "../../../../dashboard/core/job_status.ts";
 import type { DataContext } from "../../../store/partition_data.ts";
 import { DeadlineTimer } from "../../../../kit/scheduling/deadline_timer.ts";
 import type { LogFields } from "../../../../kit/logger.ts";

@@ -1,5 +1,5 @@
 import { setMaxListeners } from "node:events";
-import type { JobStatus } from "../../../../kit/pure/job_status.ts";
+import type { JobStatus } from "../../../../dashboard/core/job_status.ts";
 import { HighestSequences } from "../../../../kit/pure/request_order.ts";
 import { pauseAtMost, within } from "../../../../kit/scheduling/clock_waits.ts";
 import type { Held } from "../../../coordination/leaderships.ts";
