@@ -8,6 +8,7 @@ import type { PeerState } from "../../shard/peer.ts";
 import { differences } from "./differences.ts";
 import type { PeerKind } from "./kinds.ts";
 import {
+  isReset,
   isTimeout,
   type OwnersQuery,
   type PeerClaim,
@@ -108,9 +109,7 @@ export class Cluster {
     return [...this.#members.values()];
   }
 
-  /**
-   * The number of joins retried after a timeout, which needs an external peer or a shared process.
-   */
+  /** The number of retried joins, which need an external peer or a shared process. */
   get repeatedJoins(): number {
     return this.#repeatedJoins;
   }
@@ -177,11 +176,11 @@ export class Cluster {
       } catch (error) {
         // ckit loses about one reply in a thousand, even among its own nodes (a sleeping reader is
         // not woken within its 2 s), and a process with dozens of nodes may be busy for longer.
+        // The other node's timeout may then expire first, and the busy one sees only a reset.
         // Applications retry, so the driver does too, but only in these cases.
-        const excused = (member.node !== undefined || [member, ...via].some((one) =>
-          one.kind.outside
-        )) &&
-          isTimeout(error as Error);
+        const excused = member.node === undefined
+          ? [member, ...via].some(({ kind }) => kind.outside) && isTimeout(error as Error)
+          : isTimeout(error as Error) || isReset(error as Error);
         if (!excused || attempt === 3) throw error;
         this.#repeatedJoins++;
       }

@@ -1,6 +1,7 @@
 // @ts-nocheck: test code
-import { assert, assertEquals, assertThrows } from "@std/assert";
+import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { describe, it } from "node:test";
+import { Cluster } from "./cluster.ts";
 import { outside } from "./kinds.ts";
 import { algorithm, bench } from "./bench_request.ts";
 import { isTimeout } from "./line_protocol.ts";
@@ -27,11 +28,37 @@ describe("isTimeout()", () => {
         'Post "http://127.0.0.1:7001/api/v1/ckit/transport/stream": context deadline exceeded',
         "read tcp 127.0.0.1:7002->127.0.0.1:7001: i/o timeout",
         "127.0.0.1:7001: TimeoutError: No reply within 2000 ms",
+        "127.0.0.1:7001: UnreachableError: 127.0.0.1:7001 did not respond within 2000 ms",
       ]
     ) {
       assert(isTimeout(new Error(message)), message);
     }
     assert(!isTimeout(new Error("dial tcp 127.0.0.1:7001: connect: connection refused")));
+  });
+});
+
+describe("Cluster.join()", () => {
+  const RESETS = [
+    "ConnResetError: The other end reset the stream",
+    "UnreachableError: 127.0.0.1:7001 reset the connection at once",
+    "RangeError: Cannot read a message as the peer closed the stream without replying",
+  ];
+
+  /** Joins a node whose attempts fail with these errors. Resolves with the number of retries. */
+  async function join(errors: string[], node?: string) {
+    const request = () => errors.length > 0 ? Promise.reject(new Error(errors.shift())) : {};
+    const cluster = new Cluster({});
+    await cluster.join({ name: "a", node, kind: { outside: false }, program: { request } }, []);
+    return cluster.repeatedJoins;
+  }
+
+  it("retries a reset for a node in a shared process", async () => {
+    for (const reset of RESETS) assertEquals(await join([reset, reset], "a"), 2);
+  });
+  it("fails on the third reset, on a refusal, and for a node in its own process", async () => {
+    await assertRejects(() => join([...RESETS], "a"), Error, RESETS[2]);
+    await assertRejects(() => join(["connection refused"], "a"), Error, "refused");
+    await assertRejects(() => join([RESETS[0]]), Error, RESETS[0]);
   });
 });
 

@@ -60,7 +60,14 @@ export interface PeerView {
 
 /** Whether a Go peer's or our peer's error is a timeout. */
 export function isTimeout(error: Error): boolean {
-  return /timeout|timed out|deadline exceeded|no reply/i.test(error.message);
+  return /timeout|timed out|deadline exceeded|no reply|did not (respond|finish) within/i
+    .test(error.message);
+}
+
+/** Whether our peer's error says that the other node dropped the exchange before its reply. */
+export function isReset(error: Error): boolean {
+  return /ConnResetError|reset the connection|closed the (connection|stream)|stream ended before/
+    .test(error.message);
 }
 
 /** Options of {@link PeerProgram}. */

@@ -151,7 +151,7 @@ async function main(args: string[]): Promise<number> {
     outcome = lateness(outcome, mine);
     const repeated = mine.reduce((sum, cluster) => sum + cluster.repeatedJoins, 0);
     if (repeated > 0) {
-      outcome = annotated(outcome, `${repeated} joins repeated after a timeout`);
+      outcome = annotated(outcome, `${repeated} joins repeated after a timeout or a reset`);
     }
     await Promise.all(mine.map((cluster) => cluster.close()));
     for (const cluster of mine) open.delete(cluster);
