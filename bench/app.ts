@@ -28,7 +28,7 @@ import { installedProjects, releasesNamed } from "./installed.ts";
 import { closedLoop } from "./objects/load.ts";
 import { installPeers } from "./objects/peers/packages.ts";
 import { endProgramsAtExit } from "../tests/support/program.ts";
-import { type Redis, startRedis } from "./objects/redis.ts";
+import { startRedis, type TestRedis } from "../tests/support/redis.ts";
 import { head, MIB, row, sum, timed } from "./objects/table.ts";
 import { alternate } from "./slices.ts";
 import type { Usage } from "../tests/support/remote.ts";
@@ -76,7 +76,7 @@ interface Version {
 async function start(
   cleanup: AsyncDisposableStack,
   env: Record<string, string>,
-  backend: URL | Redis,
+  backend: URL | TestRedis,
 ): Promise<Version> {
   const [project, redis] = backend instanceof URL ? [backend] : [undefined, backend];
   const settings = {
@@ -93,7 +93,8 @@ async function start(
     crowd: new Crowd(users),
     async used(field) {
       const usages = await Promise.all(copies.programs.map((one) => one.call<Usage>("usage")));
-      return sum(usages.map((one) => one[field])) + (redis?.usage()[field] ?? 0);
+      if (redis) usages.push({ cpuMs: redis.cpuMs, rssBytes: 1e6 * redis.residentMb });
+      return sum(usages.map((one) => one[field]));
     },
   };
 }
@@ -126,7 +127,7 @@ if (soakMs > 0) {
   for (const [name, project] of projects.releases) {
     versions[`cluster of ${name}`] = await start(cleanup, {}, project);
   }
-  versions["Redis"] = await start(cleanup, {}, cleanup.use(await startRedis(false)));
+  versions["Redis"] = await start(cleanup, {}, cleanup.use(await startRedis()));
   await alternate(versions, warmupMs / SLICE_MS, slice); // for the compilers
   const round = async () => {
     const all = await alternate(versions, forMs / SLICE_MS, slice);

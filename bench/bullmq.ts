@@ -18,7 +18,8 @@ import { median } from "../kit/pure/median.ts";
 import { RUNTIMES } from "../tasks/runtimes.ts";
 import { help, usage } from "../tasks/usage.ts";
 import { freePorts } from "../tests/_free_ports.ts";
-import { endProgramsAtExit, eventually, Program } from "../tests/support/program.ts";
+import { endProgramsAtExit, eventually } from "../tests/support/program.ts";
+import { startRedis } from "../tests/support/redis.ts";
 import { type Remote, startRemote } from "../tests/support/remote.ts";
 import type { functions } from "./bullmq/process.ts";
 import { commands, forInstalled } from "./commands.ts";
@@ -88,10 +89,7 @@ async function measureSpeed(
     cleanup.defer(() => server.close());
     await peer.call("usePostgres", database = server.url);
   } else {
-    const [port] = await freePorts(1);
-    const redis = ["redis-server", "--bind", "127.0.0.1", "--port", `${port}`, "--save", ""];
-    await cleanup.use(new Program(redis)).writes("out", "Ready to accept");
-    await peer.call("useRedis", port!);
+    await peer.call("useRedis", cleanup.use(await startRedis()).port);
   }
   const { ours, ...earlier } = await startedTogether({
     ours: startCluster(start, database),

@@ -1,13 +1,9 @@
-import { fromSource, runtime } from "../tasks/runtimes.ts";
-import { thisRuntime } from "../tests/support/program.ts";
+import { commandOf, RUNTIMES } from "../tasks/runtimes.ts";
 
 /** The command that runs a source file, for each runtime. */
-export const commands: ReadonlyMap<string, () => Promise<readonly string[]> | readonly string[]> =
-  new Map<string, () => Promise<readonly string[]> | readonly string[]>([
-    ["node", fromSource],
-    ["bun", async () => [await runtime("bun")]],
-    ["deno", thisRuntime],
-  ]);
+export const commands: ReadonlyMap<string, () => Promise<readonly string[]>> = new Map(
+  RUNTIMES.map((name) => [name, () => commandOf(name)]),
+);
 
 /** The same command for a file that imports the built package. */
 export function forInstalled(command: readonly string[]): readonly string[] {

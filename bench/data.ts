@@ -1,19 +1,17 @@
 // deno-lint-ignore-file no-console
 /**
- * `deno task bench:data [PART…] [--runtime node|bun|deno] [--callers N] [--seconds N] [--rounds N] [--megabytes N] [--release NAME]…`: figures of
- * `cluster.store()`. The parts: `memory`, `disk`, `reads`, `backup` and `capacity` (a million entries), beside Redis, which need `redis-server`;
- * `mixed`, default reads with 5 % writes and a Hono route that reads twice, beside one Redis;
- * `queue`, beside BullMQ on it; `queue-clients`, only its rows for client workers; `queue-limits`, the cost of limits per key;
- * `partitions`, 64 against 1,024; `contention` on one key; `observed`, the cost of metrics and tracing;
- * `encryption`, writes with and without it;
- * `mounted` in a default server, beside `join()`; `lru`, hit rates; `scale`, from 3 to 10 members; `http`, a plain route; `sync`,
- * that example over HTTP; `move`, data goes to a new member under writes; `kill`, how long writes pause;
- * `restart`, a killed member takes back 300,000 BullMQ jobs, three times with adds and three without. With `persist`, on a PostgreSQL
- * that they start: `postgres-writes`, `postgres-reads`, `postgres-queues`, `postgres-recovery` and `postgres-idle`, the
- * traffic of idle members.
+ * `deno task bench:data [PART…] [--runtime node|bun|deno] [--callers N] [--seconds N] [--rounds N] [--release NAME]…`
+ * measures three members. The parts are:
  *
- * `memory`, `disk` and `restart` run the built package, and take each `--release`, such as 0.3.0, as a further side. In the first two and in
- * `reads`, `mounted` and `encryption`, the sides take turns in slices of 400 ms until each has run for `--seconds`.
+ * - `memory` and `disk`: writes of the built package, beside Redis and each `--release`, such as 0.3.0.
+ * - `encryption`: writes with and without it.
+ * - `mounted`: writes in a default server, beside `join()`.
+ * - `mixed`: default reads with 5 % writes, and a Hono route that reads twice, beside Redis.
+ * - `queue-clients`: a queue whose workers are clients, beside BullMQ on Redis.
+ * - `postgres-writes`: writes with `persist`, beside upserts.
+ * - `postgres-idle`: the traffic between idle members and PostgreSQL.
+ *
+ * In the first four, the sides take turns in slices of 400 ms until each has run for `--seconds`.
  *
  * @module
  */
@@ -22,27 +20,12 @@ import { median } from "../kit/pure/median.ts";
 import { packages } from "../tasks/runtimes.ts";
 import { help, integerFlag, parseOrExit, usage } from "../tasks/usage.ts";
 import { commands } from "./commands.ts";
-import { backup } from "./data/backup.ts";
 import type { Bench, Rows } from "./data/harness.ts";
-import { capacity } from "./data/capacity.ts";
 import { encryption } from "./data/encryption.ts";
-import { plainRoute } from "./data/http.ts";
 import { mounted } from "./data/mounted.ts";
-import { observed } from "./data/observed.ts";
-import { besideBullmq, clientWorkers, limitsPerKey } from "./data/queue.ts";
+import { postgresIdle, postgresWrites } from "./data/postgres.ts";
+import { clientWorkers } from "./data/queue.ts";
 import { readMostly } from "./data/read_mostly.ts";
-import { reads } from "./data/reads.ts";
-import { restart } from "./data/restart.ts";
-import { syncExample } from "./data/sync_example.ts";
-import { kill, move } from "./data/under_writes.ts";
-import { contention, lru, partitions, scale } from "./data/workloads.ts";
-import {
-  postgresIdle,
-  postgresQueues,
-  postgresReads,
-  postgresRecovery,
-  postgresWrites,
-} from "./data/postgres/parts.ts";
 import { writes } from "./data/writes.ts";
 import { installedProjects, releasesNamed } from "./installed.ts";
 
@@ -51,27 +34,9 @@ const parts = new Map<string, (bench: Bench) => Promise<Rows>>([
   ["disk", (bench) => writes(bench, true)],
   ["mounted", mounted],
   ["encryption", encryption],
-  ["reads", reads],
   ["mixed", readMostly],
-  ["capacity", capacity],
-  ["backup", backup],
-  ["queue", besideBullmq],
   ["queue-clients", clientWorkers],
-  ["queue-limits", limitsPerKey],
-  ["partitions", partitions],
-  ["contention", contention],
-  ["observed", observed],
-  ["lru", lru],
-  ["scale", scale],
-  ["http", plainRoute],
-  ["sync", syncExample],
-  ["move", move],
-  ["restart", restart],
-  ["kill", kill],
   ["postgres-writes", postgresWrites],
-  ["postgres-reads", postgresReads],
-  ["postgres-queues", postgresQueues],
-  ["postgres-recovery", postgresRecovery],
   ["postgres-idle", postgresIdle],
 ]);
 
@@ -85,7 +50,6 @@ const { values, positionals } = parseOrExit("measure", () =>
       callers: { type: "string", default: "200" },
       seconds: { type: "string", default: "3" },
       rounds: { type: "string", default: "3" },
-      megabytes: { type: "string", default: "1000" },
       release: { type: "string", multiple: true, default: [] },
     },
   }));
@@ -105,7 +69,6 @@ const bench: Bench = {
   projects: () => projects ??= installedProjects(releases),
   callers: integerFlag("measure", "callers", values.callers, 1),
   ms: 1_000 * integerFlag("measure", "seconds", values.seconds, 1),
-  megabytes: integerFlag("measure", "megabytes", values.megabytes, 1),
   command: await commands.get(values.runtime)!(),
 };
 

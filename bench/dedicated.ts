@@ -15,9 +15,9 @@ import { Connection } from "../tests/support/app/connection.ts";
 import { startCopies } from "../tests/support/app/copies.ts";
 import { Crowd } from "../tests/support/app/crowd.ts";
 import { endProgramsAtExit } from "../tests/support/program.ts";
+import { startRedis } from "../tests/support/redis.ts";
 import { installedProjects } from "./installed.ts";
 import { closedLoop, type Timing } from "./objects/load.ts";
-import { startRedis } from "./objects/redis.ts";
 import { head, row } from "./objects/table.ts";
 import { alternate } from "./slices.ts";
 
@@ -68,7 +68,7 @@ async function measure(name: RuntimeName): Promise<void> {
   }
 
   const { programs: [member] } = await start(3, {});
-  const { port } = cleanup.use(await startRedis(false));
+  const { port } = cleanup.use(await startRedis());
   const sides = {
     client: await startSide({ CLUSTER_ENDPOINTS: await member!.call<string>("address") }),
     redis: await startSide({ REDIS_URL: `redis://127.0.0.1:${port}` }),

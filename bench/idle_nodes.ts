@@ -17,7 +17,7 @@ import { median } from "../kit/pure/median.ts";
 import { build, rootFolder, runtime, type RuntimeName } from "../tasks/runtimes.ts";
 import { help, integerFlag, parseOrExit, usage } from "../tasks/usage.ts";
 import { goTool } from "../tests/interop/kinds.ts";
-import { endProgramsAtExit, eventually, Program } from "../tests/support/program.ts";
+import { commandFor, endProgramsAtExit, eventually, Program } from "../tests/support/program.ts";
 
 type Subject = "ckit" | RuntimeName;
 
@@ -77,8 +77,7 @@ async function measure(name: Subject, count: number, seconds: number): Promise<n
   programs.defer(() => rmSync(cwd, { recursive: true }));
   install(cwd, values.dist ?? "dist");
   const host = name === "ckit" ? "deno" : name;
-  const flags = host === "deno" ? ["run", "-A", "--quiet", "--no-check"] : [];
-  const run = [await runtime(host), ...flags];
+  const run = commandFor(await runtime(host), true);
   const command = name === "ckit" ? await buildCkit(cwd) : [...run, "server.mjs"];
   const start = async (...args: string[]): Promise<Server> => {
     const program = programs.use(new Program([...command, ...args], { cwd }));

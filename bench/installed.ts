@@ -15,7 +15,6 @@ import { type Release, RELEASES } from "../tests/released/releases.ts";
 const PROGRAMS = [
   "bench/bullmq/process.ts",
   "bench/data/load.ts",
-  "bench/data/restart_member.ts",
   "bench/data/writer.ts",
   "bench/objects/load.ts",
   "bench/requests/copy.ts",

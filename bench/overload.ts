@@ -20,6 +20,7 @@ import { RUNTIMES } from "../tasks/runtimes.ts";
 import { help, usage } from "../tasks/usage.ts";
 import { freePorts } from "../tests/_free_ports.ts";
 import { endProgramsAtExit, eventually, Program } from "../tests/support/program.ts";
+import { startRedis } from "../tests/support/redis.ts";
 import { type Remote, startRemote } from "../tests/support/remote.ts";
 import { commands } from "./commands.ts";
 import { Balancer, type Tally } from "./overload/balancer.ts";
@@ -99,14 +100,10 @@ async function measure(runtime: string): Promise<object> {
 }
 
 async function connect(copies: readonly Copy[], ports: readonly number[]): Promise<Program> {
-  const [redisPort] = await freePorts(1);
-  const server = new Program(
-    ["redis-server", "--bind", "127.0.0.1", "--port", `${redisPort}`, "--save", ""],
-  );
-  await server.writes("out", "Ready to accept");
+  const server = await startRedis();
   const options = { isMounted: flags.mounted, refusesOverload: false };
   await Promise.all(
-    copies.map((copy, i) => copy.call("connect", { ...options, port: ports[i]! }, redisPort!)),
+    copies.map((copy, i) => copy.call("connect", { ...options, port: ports[i]! }, server.port)),
   );
   return server;
 }

@@ -21,9 +21,9 @@ import { Connection } from "../tests/support/app/connection.ts";
 import { startCopies } from "../tests/support/app/copies.ts";
 import { Crowd } from "../tests/support/app/crowd.ts";
 import { endProgramsAtExit } from "../tests/support/program.ts";
+import { startRedis } from "../tests/support/redis.ts";
 import { installedProjects, releasesNamed } from "./installed.ts";
 import { closedLoop } from "./objects/load.ts";
-import { startRedis } from "./objects/redis.ts";
 import { head, row, timed } from "./objects/table.ts";
 import { alternate, startedTogether } from "./slices.ts";
 
@@ -131,7 +131,7 @@ async function latency({ request, render, few }: Side): Promise<number> {
   return median(samplesMs);
 }
 
-const redis = cleanup.use(await startRedis(false));
+const redis = cleanup.use(await startRedis());
 const starts: Record<string, Promise<Side>> = {};
 for (const [release, project] of [["", current] as const, ...releases]) {
   for (const [title, options] of Object.entries(limiters)) {

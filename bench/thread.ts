@@ -12,7 +12,8 @@ import { parseArgs } from "node:util";
 import { build, rootFolder, RUNTIMES } from "../tasks/runtimes.ts";
 import { help } from "../tasks/usage.ts";
 import { freePorts } from "../tests/_free_ports.ts";
-import { eventually, Program } from "../tests/support/program.ts";
+import { eventually } from "../tests/support/program.ts";
+import { startRedis } from "../tests/support/redis.ts";
 import { type Remote, startRemote, type Usage } from "../tests/support/remote.ts";
 import { commands } from "./commands.ts";
 import type { Blocking, functions } from "./thread/copy.ts";
@@ -92,13 +93,9 @@ async function measure(runtime: string): Promise<void> {
     await compare(`${runtime}, resident after saturation`, sides, memory);
   }
   if (only === "cost") return;
-  const [port] = await freePorts(1);
-  const server = cleanup.use(
-    new Program(["redis-server", "--bind", "127.0.0.1", "--port", `${port}`, "--save", ""]),
-  );
-  await server.writes("out", "Ready to accept");
+  const { port } = cleanup.use(await startRedis());
   const Redis = start();
-  await Promise.all(Redis.map((copy) => copy.call("connect", port!)));
+  await Promise.all(Redis.map((copy) => copy.call("connect", port)));
   await saturate(Redis, "set", 200);
   for (const [name, [blocked, blocking]] of Object.entries(LOADS)) {
     await compare(`${runtime}, ${name}`, { Redis, ...members }, async (copies) => {

@@ -6,6 +6,7 @@
  */
 import process from "node:process";
 import { fileURLToPath } from "node:url";
+import { commandFor } from "../tests/support/program.ts";
 import { runtimePackages } from "./runtime_packages.ts";
 
 /** The supported runtimes. */
@@ -101,11 +102,20 @@ export async function runtime(name: RuntimeName): Promise<string> {
   );
 }
 
-/**
- * Returns a Node command that resolves the package name to the source instead of the last build.
- */
-export async function fromSource(): Promise<readonly string[]> {
-  return [await runtime("node"), "--conditions=source"];
+/** Returns the command that runs a file on a runtime, where the package name means the sources. */
+export async function commandOf(name: RuntimeName): Promise<readonly string[]> {
+  const executable = await runtime(name);
+  // Bun finds the sources through `jsconfig.json`.
+  return name === "bun" ? [executable] : commandFor(executable);
+}
+
+/** Returns {@link commandOf} each runtime, in the order of {@link RUNTIMES}. */
+export async function allCommands(): Promise<Readonly<Record<RuntimeName, readonly string[]>>> {
+  return {
+    deno: await commandOf("deno"),
+    bun: await commandOf("bun"),
+    node: await commandOf("node"),
+  };
 }
 
 /** Installs `node_modules` for Bun and Node, unless it is up to date. */

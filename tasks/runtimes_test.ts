@@ -43,8 +43,9 @@ describe("rootFolder", needs("read", "write", "env"), () => {
     const folder = realpathSync(mkdtempSync(join(tmpdir(), "a clone é ")));
     try {
       mkdirSync(join(folder, "tasks"));
+      mkdirSync(join(folder, "tests", "support"), { recursive: true });
       const copy = join(folder, "tasks", "runtimes.ts");
-      for (const file of ["runtimes.ts", "runtime_packages.ts"]) {
+      for (const file of ["runtimes.ts", "runtime_packages.ts", "../tests/support/program.ts"]) {
         copyFileSync(fileURLToPath(new URL(file, import.meta.url)), join(folder, "tasks", file));
       }
       const { rootFolder } = await import(pathToFileURL(copy).href);

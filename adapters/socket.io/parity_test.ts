@@ -2,21 +2,17 @@
 /** One table of cases, with our adapter and with the Redis adapter on a real Redis. */
 import { assert, assertEquals } from "@std/assert";
 import { Buffer } from "node:buffer";
-import { spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { createServer } from "node:http";
-import { tmpdir } from "node:os";
-import process from "node:process";
 import { after, before, describe, it } from "node:test";
 import { Server } from "socket.io";
 import { io as connect } from "socket.io-client";
 import { Cluster } from "../../cluster/mod.ts";
 import { eventually } from "../../cluster/coordination/etcd/client/_harness.ts";
 import { range } from "../../cluster/store/_harness.ts";
-import { freePorts } from "../../tests/_free_ports.ts";
 import { needs } from "../../tests/_needs.ts";
+import { needsRedis, startRedis } from "../../tests/support/redis.ts";
 import { createAdapter } from "../socket.io.ts";
-import { Program } from "../../tests/support/program.ts";
 
 const SLOW = { timeout: 120_000 };
 const both = (...events) => ({ local: events, remote: events });
@@ -129,13 +125,10 @@ async function ours(cleanups) {
 async function redis(cleanups) {
   const { createAdapter } = await import("@socket.io/redis-adapter");
   const { Redis } = await import("ioredis");
-  const [port] = await freePorts(1);
-  const args = ["--port", `${port}`, "--bind", "127.0.0.1", "--save", ""];
-  const server = new Program(["redis-server", ...args], { cwd: tmpdir() });
+  const server = await startRedis();
   cleanups.push(() => server.end());
-  await server.writes("out", "Ready to accept");
   const client = () => {
-    const one = new Redis(port, "127.0.0.1").setMaxListeners(0).on("error", () => {});
+    const one = new Redis(server.connection).setMaxListeners(0).on("error", () => {});
     cleanups.push(() => one.quit());
     return one;
   };
@@ -143,9 +136,7 @@ async function redis(cleanups) {
 }
 
 for (const start of [ours, redis]) {
-  const skip = needs("net", "read", "env", "sys", "run").skip ||
-    (start === redis && process.env.CI !== "true" &&
-      spawnSync("redis-server", ["--version"]).status !== 0 && "needs redis-server");
+  const { skip } = start === redis ? needsRedis() : needs("net", "read", "env", "sys", "run");
 
   describe(
     `Socket.IO's cases with ${start === ours ? "our" : "the Redis"} adapter`,

@@ -3,12 +3,11 @@ import { Program } from "../../tests/support/program.ts";
 /** A status line of a member. */
 export interface Line {
   readonly atMs: number;
-  readonly live?: number;
+  readonly live: number;
   /** Whether all partitions have leaders. */
-  readonly led?: boolean;
+  readonly led: boolean;
   /** Whether it leads and holds its share. */
-  readonly fair?: boolean;
-  readonly millions?: number;
+  readonly fair: boolean;
 }
 
 /** A process that prints JSON lines. */

@@ -13,7 +13,6 @@ export interface Bench {
   readonly command: readonly string[];
   readonly callers: number;
   readonly ms: number;
-  readonly megabytes: number;
   /** The projects with the built package, and with each release that `--release` names. */
   projects(): Promise<Projects>;
 }

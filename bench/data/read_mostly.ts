@@ -1,9 +1,9 @@
 import { freePorts } from "../../tests/_free_ports.ts";
+import { startRedis } from "../../tests/support/redis.ts";
 import { type Remote, startRemote } from "../../tests/support/remote.ts";
 import { installPeers } from "../objects/peers/packages.ts";
-import { startRedis } from "../objects/redis.ts";
 import { type Bench, type Rows, together, WARM_MS } from "./harness.ts";
-import { httpConnection } from "./http.ts";
+import { httpConnection } from "./http_connection.ts";
 import { flatOut } from "./load.ts";
 import type { functions } from "./read_mostly_client.ts";
 import { SESSIONS } from "./session_route.ts";
@@ -15,7 +15,7 @@ export async function readMostly(bench: Bench): Promise<Rows> {
   installPeers();
   const seeds = await freePorts(3);
   const store = await measure(bench, (one, i) => one.call("join", seeds[i]!, seeds));
-  await using redis = await startRedis(false);
+  await using redis = await startRedis();
   return { store, Redis: await measure(bench, (one) => one.call("connect", redis.port)) };
 }
 

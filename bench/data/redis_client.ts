@@ -3,7 +3,7 @@ import { connect } from "node:net";
 import { setImmediate } from "node:timers";
 import { Queue } from "../../kit/pure/queue.ts";
 import { serveCalls } from "../../tests/support/remote.ts";
-import { flatOut, randomText, VALUE } from "./load.ts";
+import { flatOut, VALUE } from "./load.ts";
 
 interface Batch extends PromiseWithResolvers<string> {
   text: string;
@@ -43,35 +43,14 @@ function pipeline(port: number, last?: string): (text: string, lines: number) =>
 }
 
 let primary: ReturnType<typeof pipeline>;
-let replica: ReturnType<typeof pipeline>;
 const set = (key: string) => primary(encode("SET", key, VALUE), 1);
 
 export const functions = {
-  async connect(port: number, replicaPort: number) {
+  async connect(port: number) {
     primary = pipeline(port, encode("WAIT", "2", "20000"));
-    replica = pipeline(replicaPort);
     if (await set("first") !== ":2") throw new Error("Redis has fewer than two replicas");
   },
   write: (callers: number, ms: number) => flatOut(callers, ms, set),
-  read: (callers: number, ms: number) =>
-    flatOut(callers, ms, () => replica(encode("GET", "first"), 2)),
-  async fillRandom(count: number, bytes: number) {
-    for (let from = 0; from < count; from += 1_000) {
-      await Promise.all(
-        Array.from(
-          { length: 1_000 },
-          (_, i) => primary(encode("SET", `key:${from + i}`, randomText(bytes)), 1),
-        ),
-      );
-    }
-  },
-  /** For commands that respond with one line. */
-  command: (...words: string[]) => primary(encode(...words), 1),
-  async fill(count: number) {
-    for (let from = 0; from < count; from += 1_000) {
-      await Promise.all(Array.from({ length: 1_000 }, (_, i) => set(`key:${from + i}`)));
-    }
-  },
 };
 
 serveCalls(functions);

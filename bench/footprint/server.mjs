@@ -12,11 +12,8 @@ app.get("/", (c) => c.text("hello"));
 
 const port = await serve((request, env) => app.fetch(request, env));
 await import("data:text/javascript,"); // the first import() of a process wakes up 2 to 4 MB of the runtime, whatever it imports
-const began = performance.now();
-let importedAt = began;
 if (frontDoor !== undefined) {
   const { Node } = await import(frontDoor);
-  importedAt = performance.now();
   const node = new Node({
     name: `node-${port}`,
     advertiseAddr: `127.0.0.1:${port}`,
@@ -31,11 +28,4 @@ if (frontDoor !== undefined) {
   void node.changeState("participant");
   await node.ready;
 }
-console.log(
-  JSON.stringify({
-    port,
-    pid: process.pid,
-    importMs: importedAt - began,
-    readyMs: performance.now() - began,
-  }),
-);
+console.log(JSON.stringify({ port, pid: process.pid }));

@@ -88,24 +88,3 @@ export function http(
     }).on("error", reject).end();
   });
 }
-
-/** Commands that have a server call itself. Without a key, callers have keys of their own: about 1,000 over three servers. */
-export function loadCommands(
-  server: string,
-  operations: Readonly<Record<string, (key: string) => Promise<unknown>>>,
-): Record<string, (...args: never[]) => unknown> {
-  return {
-    one: (name: string, key: string) => operations[name]!(key),
-    each: (name: string, count: number) =>
-      forEachBelow(count, 200, (i) => operations[name]!(`${server} ${i}`)),
-    load: (name: string, callers: number, forMs: number, key?: string) =>
-      closedLoop(
-        callers,
-        forMs,
-        (caller, count) =>
-          operations[name]!(
-            key ?? `${server} ${caller + callers * (count % Math.ceil(333 / callers))}`,
-          ),
-      ),
-  };
-}

@@ -1,11 +1,3 @@
-/** The options of every measurement. */
-export interface Run {
-  /** The path of the servers' runtime. */
-  readonly runtime: string;
-  /** The duration of each load. */
-  readonly forMs: number;
-}
-
 export const MIB: number = 1024 * 1024;
 
 export function sum(values: readonly number[]): number {

@@ -2,8 +2,8 @@
 import { assert, assertEquals } from "@std/assert";
 import { describe, it } from "node:test";
 import { createClient } from "../../cluster/client/mod.ts";
-import { listenablePorts } from "../../cluster/coordination/etcd/client/_harness.ts";
 import { needsPostgres, startPostgres } from "../../cluster/coordination/postgres/_harness.ts";
+import { freePorts } from "../../tests/_free_ports.ts";
 import { eventually, Program } from "../../tests/support/program.ts";
 
 const BLOCKED = "FROM pg_stat_activity WHERE wait_event = 'advisory'";
@@ -13,7 +13,7 @@ describe("the outbox example", needsPostgres(), () => {
     await using server = await startPostgres();
     const [pool, ports, secret] = [
       await server.pool({ max: 1, idleTimeoutMillis: 0 }),
-      await listenablePorts(4),
+      await freePorts(4),
       crypto.randomUUID(),
     ];
     const column = async (text) => (await pool.query({ text, rowMode: "array" })).rows.flat();

@@ -8,16 +8,12 @@
  */
 import { freePorts } from "../../tests/_free_ports.ts";
 import { MemberProcess, type Seen } from "../../tests/_harness_members.ts";
-import { fromSource, packages, runtime } from "../runtimes.ts";
+import { allCommands, packages } from "../runtimes.ts";
 import { help } from "../usage.ts";
 
 help(import.meta.url);
 await packages();
-const commands = [
-  [Deno.execPath(), "run", "-A", "--no-check"],
-  [await runtime("bun")],
-  await fromSource(),
-];
+const commands = Object.values(await allCommands());
 
 const began = performance.now();
 let passed = 0;

@@ -9,7 +9,7 @@
  * @module
  */
 import { examples, Story } from "../../examples/cluster/story.ts";
-import { fromSource, packages, runtime } from "../runtimes.ts";
+import { allCommands, packages } from "../runtimes.ts";
 import { help, usage } from "../usage.ts";
 
 help(import.meta.url);
@@ -26,11 +26,7 @@ const size = Deno.args.includes("--small")
   : { members: 10, keys: 1_000 };
 
 await packages();
-const commands = [
-  [Deno.execPath(), "run", "-A", "--no-check"],
-  [await runtime("bun")],
-  await fromSource(),
-];
+const commands = Object.values(await allCommands());
 const interrupted = Promise.withResolvers<void>();
 let isInterrupted = false;
 Deno.addSignalListener("SIGINT", () => {

@@ -10,7 +10,7 @@ import { delay } from "@std/async";
 import { Story } from "../../examples/demo/story.ts";
 import { draw, lines } from "../../examples/demo/table.ts";
 import { freePorts } from "../../tests/_free_ports.ts";
-import { fromSource, packages, rootFolder, runtime } from "../runtimes.ts";
+import { allCommands, packages, rootFolder } from "../runtimes.ts";
 import { help } from "../usage.ts";
 
 help(import.meta.url, "demo");
@@ -25,11 +25,10 @@ const once = Deno.args.includes("--once");
 const live = Deno.stdout.isTerminal() && !once;
 
 await packages();
-const kinds = [
-  { runtime: "deno", command: [Deno.execPath(), "run", "-A", `${rootFolder}examples/node.ts`] },
-  { runtime: "bun", command: [await runtime("bun"), `${rootFolder}examples/node.ts`] },
-  { runtime: "node", command: [...await fromSource(), `${rootFolder}examples/node.ts`] },
-];
+const kinds = Object.entries(await allCommands()).map(([runtime, command]) => ({
+  runtime,
+  command: [...command, `${rootFolder}examples/node.ts`],
+}));
 
 const interrupted = new AbortController();
 Deno.addSignalListener("SIGINT", () => interrupted.abort());

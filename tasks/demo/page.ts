@@ -17,7 +17,7 @@ import type { Status } from "../../dashboard/status.ts";
 import { openBrowser } from "../../tests/_harness_browser.ts";
 import { freePorts } from "../../tests/_free_ports.ts";
 import { MemberProcess } from "../../tests/_harness_members.ts";
-import { fromSource, packages, runtime } from "../runtimes.ts";
+import { allCommands, packages } from "../runtimes.ts";
 import { help, parseOrExit } from "../usage.ts";
 
 help(import.meta.url);
@@ -26,7 +26,8 @@ const { values: { picture, once = picture !== undefined } } = parseOrExit(
   () => parseArgs({ options: { once: { type: "boolean" }, picture: { type: "string" } } }),
 );
 await packages();
-const commands = [[await runtime("bun")], [Deno.execPath(), "run", "-A"], await fromSource()];
+const { bun, deno, node } = await allCommands();
+const commands = [bun, deno, node];
 const ZONES = "aaabbbcccc";
 const VICTIM = 4;
 const hasWorkload = !once || picture !== undefined;

@@ -19,7 +19,7 @@ import {
   operationsOf,
 } from "../../sim/linearizability/mod.ts";
 import { freePorts } from "../../tests/_free_ports.ts";
-import { fromSource, packages, rootFolder, runtime } from "../runtimes.ts";
+import { allCommands, packages, rootFolder } from "../runtimes.ts";
 import { help } from "../usage.ts";
 
 help(import.meta.url);
@@ -30,11 +30,10 @@ const { once, history: historyFile } = parseArgs({
 
 await packages();
 const script = `${rootFolder}examples/raft-kv/member.ts`;
-const kinds = [
-  { runtime: "deno", command: [Deno.execPath(), "run", "-A", "--no-check", script] },
-  { runtime: "bun", command: [await runtime("bun"), script] },
-  { runtime: "node", command: [...await fromSource(), script] },
-];
+const kinds = Object.entries(await allCommands()).map(([runtime, command]) => ({
+  runtime,
+  command: [...command, script],
+}));
 
 const interrupted = new AbortController();
 Deno.addSignalListener("SIGINT", () => interrupted.abort());

@@ -9,7 +9,7 @@
 import { delay } from "@std/async";
 import { RegistryStory } from "../../examples/registry/registry_story.ts";
 import { freePorts } from "../../tests/_free_ports.ts";
-import { fromSource, packages, rootFolder, runtime } from "../runtimes.ts";
+import { allCommands, packages, rootFolder } from "../runtimes.ts";
 import { help } from "../usage.ts";
 
 help(import.meta.url);
@@ -17,10 +17,11 @@ const once = Deno.args.includes("--once");
 
 await packages();
 const program = `${rootFolder}examples/service-registry.ts`;
-const deno = { runtime: "deno", command: [Deno.execPath(), "run", "-A", program] };
-const bun = { runtime: "bun", command: [await runtime("bun"), program] };
-const node = { runtime: "node", command: [...await fromSource(), program] };
-const kinds = [deno, bun, node, node, deno];
+const commands = await allCommands();
+const kinds = (["deno", "bun", "node", "node", "deno"] as const).map((runtime) => ({
+  runtime,
+  command: [...commands[runtime], program],
+}));
 
 const from = performance.now();
 const story = new RegistryStory(kinds, await freePorts(kinds.length), (step) => {

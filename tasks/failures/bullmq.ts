@@ -11,7 +11,7 @@ import { tmpdir } from "node:os";
 import process from "node:process";
 import { parseArgs } from "node:util";
 import { endProgramsAtExit, Program, thisRuntime } from "../../tests/support/program.ts";
-import { fromSource, run, runtime } from "../runtimes.ts";
+import { allCommands, run } from "../runtimes.ts";
 import { help, parseOrExit, usage } from "../usage.ts";
 import type { TrialConfig } from "./bullmq/deployment.ts";
 import { TRIALS } from "./bullmq/trials.ts";
@@ -32,8 +32,9 @@ if (spawnSync("unshare", [...UNSHARE, "sh", "-ec", probe]).status !== 0) {
   usage(`Cannot ${ACTION} as it needs root, and: apt-get install iproute2 nftables postgresql`);
 }
 // The namespaces reach no registry.
-await run(process.execPath, ["cache", "--quiet", `${import.meta.dirname}/bullmq/process.ts`]);
-const commands = { deno: thisRuntime(), node: await fromSource(), bun: [await runtime("bun")] };
+const programs = ["driver", "process"].map((name) => `${import.meta.dirname}/bullmq/${name}.ts`);
+await run(process.execPath, ["cache", "--quiet", ...programs]);
+const commands = await allCommands();
 endProgramsAtExit();
 let passed = 0;
 for (const trial of names) {

@@ -20,8 +20,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import process from "node:process";
 import { parseArgs } from "node:util";
-import { listenablePorts } from "../../cluster/coordination/etcd/client/_harness.ts";
 import { Streams } from "../../kit/pure/prng.ts";
+import { freePorts } from "../../tests/_free_ports.ts";
 import { endProgramsAtExit } from "../../tests/support/program.ts";
 import { choice, help, integerFlag, parseOrExit, usage } from "../usage.ts";
 import { HARMS } from "./disks/damage.ts";
@@ -54,7 +54,7 @@ const variants = selected("stop", STOPS).flatMap((stop) =>
 endProgramsAtExit();
 const root = mkdtempSync(join(tmpdir(), "disks-"));
 process.on("exit", () => rmSync(root, { recursive: true, force: true, maxRetries: 5 }));
-const ports = await listenablePorts(variants.length * NAMES.length);
+const ports = await freePorts(variants.length * NAMES.length);
 const lanes = variants.map((variant, at): Lane => ({
   ...variant,
   root: join(root, `${variant.stop}-${variant.order}`),

@@ -12,10 +12,10 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import process from "node:process";
 import { parseArgs } from "node:util";
-import { listenablePorts } from "../../cluster/coordination/etcd/client/_harness.ts";
+import { freePorts } from "../../tests/_free_ports.ts";
 import { endProgramsAtExit, Program } from "../../tests/support/program.ts";
 import type { Remote } from "../../tests/support/remote.ts";
-import { runtime, type RuntimeName, RUNTIMES } from "../runtimes.ts";
+import { commandOf, type RuntimeName, RUNTIMES } from "../runtimes.ts";
 import { choice, help, integerFlag, parseOrExit, usage } from "../usage.ts";
 import { Container } from "./memory/container.ts";
 import type { member } from "./memory/member.ts";
@@ -69,11 +69,10 @@ async function upload(port: number, { valueBytes, uploads }: Trial): Promise<Wri
 async function runTrial(trial: Trial): Promise<boolean> {
   const { name, mode, valueBytes, uploads, limitMib } = trial;
   await using stack = new AsyncDisposableStack();
-  const flags = name === "deno" ? ["run", "-A", "--no-check"] : ["--conditions=source"];
-  const command = [await runtime(name), ...flags, MEMBER];
+  const command = [...await commandOf(name), MEMBER];
   const root = mkdtempSync(`${tmpdir()}/ck-memory-`);
   stack.defer(() => rmSync(root, { recursive: true }));
-  const [httpPort, ...ports] = await listenablePorts(4);
+  const [httpPort, ...ports] = await freePorts(4);
   const addrs = ports.map((port) => `127.0.0.1:${port}`);
   const containers = addrs.map(() => stack.use(new Container(limitMib * MIB)));
   let peakBytes = 0;

@@ -25,7 +25,9 @@ import {
   type TestPostgres,
 } from "../../cluster/coordination/postgres/_harness.ts";
 import { help, integerFlag, parseOrExit, usage } from "../usage.ts";
-import { endProgramsAtExit, Program, thisRuntime } from "../../tests/support/program.ts";
+import { endProgramsAtExit, thisRuntime } from "../../tests/support/program.ts";
+import { startRemote } from "../../tests/support/remote.ts";
+import type { member } from "../../tests/support/store_member.ts";
 import { KILLS, runTrials, TRIALS } from "./persistence/trials.ts";
 
 interface Trial {
@@ -118,9 +120,14 @@ async function killOneOfTwo(server: TestPostgres, killsController: boolean): Pro
   await using members = new Members<PostgresOptions>({ pool }, postgres);
   const join = () => members.join("survivor", { minReplicas: 1 });
   const first = killsController ? undefined : await join();
-  const program = new URL("./postgres_member.ts", import.meta.url);
-  const victim = new Program([...thisRuntime(), program, server.bouncerUrl, members.clusterName]);
-  await victim.writes("out", "\n");
+  const program = new URL("../../tests/support/store_member_main.ts", import.meta.url);
+  const victim = startRemote<typeof member>(thisRuntime(), program);
+  await victim.call("join", {
+    port: 0,
+    seeds: [],
+    postgresUrl: server.bouncerUrl,
+    options: { name: "victim", clusterName: members.clusterName, minReplicas: 1 },
+  });
   const survivor = first ?? await join();
   const store = survivor.store<number>("s");
   const keys = Array.from({ length: 500 }, (_, at) => `key ${at}`);

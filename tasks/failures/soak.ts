@@ -13,7 +13,7 @@
 import { parseArgs } from "node:util";
 import { SplitNetwork } from "../../tests/support/namespaces.ts";
 import { type Event, Soak } from "../../tests/support/soak.ts";
-import { fromSource, packages, runtime } from "../runtimes.ts";
+import { allCommands, packages } from "../runtimes.ts";
 import { help, integerFlag, parseOrExit } from "../usage.ts";
 
 help(import.meta.url);
@@ -36,11 +36,7 @@ if (values.splits) events.push("split");
 if (!values.memory) events.push("kill all", "close all");
 
 await packages();
-const commands = [
-  [Deno.execPath(), "run", "-A", "--no-check"],
-  [await runtime("bun")],
-  await fromSource(),
-];
+const commands = Object.values(await allCommands());
 const directory = values.memory ? undefined : await Deno.makeTempDir();
 try {
   using network = values.splits ? new SplitNetwork() : undefined;

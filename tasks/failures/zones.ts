@@ -8,38 +8,43 @@
 import { assert, assertEquals } from "@std/assert";
 import { setTimeout as delay } from "node:timers/promises";
 import { parseArgs } from "node:util";
-import {
-  eventually,
-  listenablePorts,
-  startEtcd,
-} from "../../cluster/coordination/etcd/client/_harness.ts";
+import { eventually, startEtcd } from "../../cluster/coordination/etcd/client/_harness.ts";
 import { startPostgres } from "../../cluster/coordination/postgres/_harness.ts";
+import { freePorts } from "../../tests/_free_ports.ts";
 import { endProgramsAtExit, thisRuntime } from "../../tests/support/program.ts";
 import { type Remote, startRemote } from "../../tests/support/remote.ts";
+import type { member, MemberStart } from "../../tests/support/store_member.ts";
 import { choice, help, parseOrExit } from "../usage.ts";
-import type { Backend, member } from "./zones_member.ts";
 
 const ACTION = "run the trials of zones";
 const STRATEGIES = ["raft", "etcd", "postgres"] as const;
 const NAMES = ["a1", "a2", "a3", "b1", "b2", "b3", "c1", "c2", "c3"];
 /** Longer than the controller waits before it raises a limit. */
 const QUIET_MS = 35_000;
+const MEMBER = new URL("../../tests/support/store_member_main.ts", import.meta.url);
+const VALUE = "x".repeat(4_000);
 
-async function runTrial(backend: Backend): Promise<void> {
-  const addrs = (await listenablePorts(NAMES.length)).map((port) => `127.0.0.1:${port}`);
+/** A batch takes about a tenth of one member's budget. */
+const keysOf = (batch: number) => Array.from({ length: 50 }, (_, i) => `${batch}:${i}`);
+
+async function runTrial(
+  backend: Pick<MemberStart, "etcdEndpoints" | "postgresUrl">,
+): Promise<void> {
+  const ports = await freePorts(NAMES.length);
   const running = new Map<string, Remote<typeof member>>();
   const first = () => running.values().next().value!;
   let batches = 0;
 
   async function start(name: string): Promise<void> {
-    running.set(name, startRemote(thisRuntime(), new URL("zones_member.ts", import.meta.url)));
-    await running.get(name)!.call(
-      "join",
-      name,
-      addrs[NAMES.indexOf(name)]!,
-      addrs.slice(0, 3),
-      backend,
-    );
+    running.set(name, startRemote(thisRuntime(), MEMBER));
+    await running.get(name)!.call("join", {
+      ...backend,
+      port: ports[NAMES.indexOf(name)]!,
+      seeds: backend.etcdEndpoints || backend.postgresUrl ? [] : ports.slice(0, 3),
+      partitions: 24,
+      maxDataBytes: 2 ** 21,
+      options: { name, zone: name[0]!, clusterName: "zones", probationMs: 0, evictAfterMs: 15_000 },
+    });
   }
   async function kill(name: string): Promise<void> {
     await running.get(name)![Symbol.asyncDispose]();
@@ -50,7 +55,9 @@ async function runTrial(backend: Backend): Promise<void> {
     await kill(name);
   }
   async function write(count: number): Promise<void> {
-    for (let i = 0; i < count; i++) await first().call("write", batches++);
+    for (let i = 0; i < count; i++) {
+      await Promise.all(keysOf(batches++).map((key) => first().call("set", key, VALUE)));
+    }
   }
   /** Waits for a stable placement whose least spread partition has this many zones, and reads all data. */
   async function expectZones(zones: number, step: string): Promise<string[][]> {
@@ -67,7 +74,10 @@ async function runTrial(backend: Backend): Promise<void> {
       assertEquals((await first().call("view")).replicas, replicas);
       return replicas;
     }, 4 * QUIET_MS);
-    for (let batch = 0; batch < batches; batch++) assert(await first().call("has", batch));
+    for (let batch = 0; batch < batches; batch++) {
+      const values = await Promise.all(keysOf(batch).map((key) => first().call("get", key)));
+      assert(values.every((value) => value === VALUE));
+    }
     const held = replicas.filter((all) => all.includes("c1")).length;
     console.log(`  ${step}: c1 holds ${held} of ${replicas.length} partitions`);
     return replicas;
@@ -111,9 +121,6 @@ for (const strategy of strategies) {
   console.log(`${strategy}()`);
   await using etcd = strategy === "etcd" ? await startEtcd() : undefined;
   await using postgres = strategy === "postgres" ? await startPostgres() : undefined;
-  await runTrial({
-    ...(etcd && { endpoints: etcd.endpoints }),
-    ...(postgres && { url: postgres.url }),
-  });
+  await runTrial({ etcdEndpoints: etcd?.endpoints, postgresUrl: postgres?.url });
 }
 console.log(`zones:failures: ${strategies.length} passed, 0 failed`);

@@ -19,7 +19,7 @@ import process from "node:process";
 import { parseArgs } from "node:util";
 import { endProgramsAtExit, Program, thisRuntime } from "../../tests/support/program.ts";
 import { requireNamespaces, requirePrograms, UNSHARE } from "../prerequisites.ts";
-import { fromSource, packages, rootFolder, run, runtime } from "../runtimes.ts";
+import { allCommands, packages, rootFolder, run } from "../runtimes.ts";
 import { choice, help, integerFlag, parseOrExit, usage } from "../usage.ts";
 import { IMAGES } from "./container.ts";
 import type { DriverConfig } from "./driver.ts";
@@ -58,7 +58,7 @@ requirePrograms(
 const driver = `${rootFolder}tasks/kubernetes/driver.ts`;
 await packages();
 await run(Deno.execPath(), ["cache", "--quiet", driver, ...Object.values(IMAGES)]);
-const runtimes = [thisRuntime(), [await runtime("bun")], await fromSource()];
+const runtimes = Object.values(await allCommands());
 
 mkdirSync(`${rootFolder}.runtimes/kubernetes`, { recursive: true });
 const folder = mkdtempSync(`${rootFolder}.runtimes/kubernetes/run-`);

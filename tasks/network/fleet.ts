@@ -1,10 +1,12 @@
 /** The hosts and processes of one run. @module */
 import { appendFileSync } from "node:fs";
+import { startEtcd } from "../../cluster/coordination/etcd/client/_harness.ts";
+import { startPostgres } from "../../cluster/coordination/postgres/_harness.ts";
 import type { Program } from "../../tests/support/program.ts";
+import { type Certificates, createCertificates } from "./certificates.ts";
 import type { Event, History, Status } from "./history.ts";
 import { ADDRESSES, createBridge, Host } from "./host.ts";
 import { CLIENT, DATABASE, MEMBER_NAMES, type Setup } from "./schedule.ts";
-import { type Certificates, createCertificates, startEtcd, startPostgres } from "./services.ts";
 
 /** Every member listens on this port of its host. */
 export const PORT = 7946;
@@ -94,11 +96,10 @@ export class Fleet {
     if (tls) this.#tls = createCertificates(this.#data);
     for (const runtime of members.split(",")) await this.add(runtime);
     if (coordination !== "raft") {
-      const { host } = await this.add(undefined, DATABASE);
-      this.#databaseUrl = await (coordination === "etcd" ? startEtcd : startPostgres)(
-        host,
-        this.#data,
-      );
+      const host = (await this.add(undefined, DATABASE)).host.forServers(this.#data);
+      this.#databaseUrl = coordination === "etcd"
+        ? (await startEtcd({ host })).endpoints[0]!
+        : (await startPostgres({ host })).url;
     }
     for (const member of this.members) this.start(member);
   }

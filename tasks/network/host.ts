@@ -5,7 +5,7 @@
  * @module
  */
 import { execFileSync } from "node:child_process";
-import { Program, type ProgramOptions } from "../../tests/support/program.ts";
+import { Program, type ProgramOptions, type ServerHost } from "../../tests/support/program.ts";
 
 /** The addresses that hosts can have. */
 export const ADDRESSES: readonly string[] = Array.from(
@@ -86,6 +86,11 @@ export class Host {
   start(command: readonly (string | URL)[], options: ProgramOptions = {}): Program {
     this.#setPolicy("accept");
     return new Program([...this.#enter, ...command], options);
+  }
+
+  /** This host as the harnesses of etcd and PostgreSQL take it. */
+  forServers(directory: string): ServerHost {
+    return { ip: this.ip, directory, start: (command, options) => this.start(command, options) };
   }
 
   /** Adds nftables rules for arriving packets. */

@@ -23,7 +23,7 @@ import { parseArgs } from "node:util";
 import { goTool } from "../../tests/interop/kinds.ts";
 import { endProgramsAtExit, Program, thisRuntime } from "../../tests/support/program.ts";
 import { UNSHARE } from "../prerequisites.ts";
-import { fromSource, packages, rootFolder, run, runtime } from "../runtimes.ts";
+import { allCommands, packages, rootFolder, run } from "../runtimes.ts";
 import { help, integerFlag, parseOrExit, usage } from "../usage.ts";
 import type { RunConfig } from "./fleet.ts";
 import { parseSchedule, SCHEDULE_FLAGS, type Setup } from "./schedule.ts";
@@ -120,10 +120,10 @@ async function prepare(): Promise<Pick<RunConfig, "porcupine" | "runtimes">> {
     ["build", "-buildvcs=false", "-o", porcupine, "."],
     `${HERE}/porcupine`,
   );
-  await run(process.execPath, ["cache", "--quiet", `${HERE}/member.ts`]);
+  await run(process.execPath, ["cache", "--quiet", `${HERE}/driver.ts`, `${HERE}/member.ts`]);
   return {
     porcupine,
-    runtimes: { deno: thisRuntime(), node: await fromSource(), bun: [await runtime("bun")] },
+    runtimes: await allCommands(),
   };
 }
 

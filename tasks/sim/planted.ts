@@ -73,19 +73,3 @@ export function summaryOf(found: readonly Caught[]): readonly string[] {
     `planted: ${caught} passed, ${found.length - caught} failed`,
   ];
 }
-
-/** Formats the results as a Markdown table. */
-export function markdownOf(bugs: readonly PlantedBug[], found: readonly Caught[]): string {
-  const lines = [
-    "| planted bug | defect | median seeds | rounds | detected by |",
-    "| --- | --- | ---: | --- | --- |",
-    ...found.map(({ bug, median, seeds, invariants }) => {
-      const what = bugs.find(({ name }) => name === bug)!.what;
-      const detectedBy = [...invariants].map(([name, count]) => `${name} ×${count}`).join(", ");
-      return `| ${bug} | ${what} | ${median} | ${
-        seeds.map((count) => count ?? "–").join(" ")
-      } | ${detectedBy} |`;
-    }),
-  ];
-  return `${lines.join("\n")}\n`;
-}

@@ -4,7 +4,7 @@
  * @module
  */
 import { assertStringIncludes } from "@std/assert";
-import { startRedis } from "../../cluster/services/bullmq/_harness_redis.ts";
+import { startRedis } from "../../tests/support/redis.ts";
 import { rootFolder } from "../runtimes.ts";
 import type { Project } from "./project.ts";
 
@@ -28,7 +28,7 @@ export async function bullmqParity(project: Project): Promise<void> {
 
 /** Runs the guide's script twice against a member. */
 export async function bullmqCopy(project: Project): Promise<void> {
-  const { redis, connection } = await startRedis();
+  const redis = await startRedis();
   project.copy("guides/bullmq.md", "copy.mjs");
   project.write(
     "main.mjs",
@@ -36,7 +36,7 @@ export async function bullmqCopy(project: Project): Promise<void> {
     import { promisify } from "node:util";
     import { Cluster } from "@ck/cluster";
     import { Queue } from "bullmq";
-    const connection = ${JSON.stringify(connection)}, secret = crypto.randomUUID();
+    const connection = ${JSON.stringify(redis.connection)}, secret = crypto.randomUUID();
     const mail = new Queue("mail", { connection });
     await mail.add("reminder", {}, { delay: 21 * 86_400_000 });
     await mail.upsertJobScheduler("digest", { pattern: "0 7 * * 1" });

@@ -6,7 +6,7 @@
 import { cpSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
 import process from "node:process";
-import { fromSource, rootFolder, runtime, type RuntimeName } from "../../tasks/runtimes.ts";
+import { commandOf, rootFolder, runtime, type RuntimeName } from "../../tasks/runtimes.ts";
 import { Program, type ProgramOptions } from "../support/program.ts";
 import type { Release } from "./releases.ts";
 
@@ -42,9 +42,7 @@ export async function outputOf(
 
 /** The working tree's sources. */
 export async function currentBuild(on: RuntimeName): Promise<Build> {
-  const flags = on === "deno" ? ["run", "-A", "--no-check"] : [];
-  const command = on === "node" ? await fromSource() : [await runtime(on), ...flags];
-  return { name: `current on ${on}`, folder: rootFolder, command };
+  return { name: `current on ${on}`, folder: rootFolder, command: await commandOf(on) };
 }
 
 /** Builds a release in `.runtimes/`, once. It runs on Node. @throws {MissingHistoryError} */

@@ -32,6 +32,14 @@ export interface ProgramOptions extends Pick<SpawnOptions, "cwd" | "uid" | "gid"
   readonly onLine?: (line: string) => void;
 }
 
+/** A network namespace in which a server runs instead of on loopback. */
+export interface ServerHost {
+  readonly ip: string;
+  /** The directory in which the server creates its own. */
+  readonly directory: string;
+  start(command: readonly string[], options?: ProgramOptions): Program;
+}
+
 /** A process exited or timed out before it did what was awaited, or responded with an error. */
 export class ProgramError extends Error {
   override readonly name = "ProgramError";
@@ -45,10 +53,22 @@ export function endProgramsAtExit(): void {
   for (const signal of ["SIGINT", "SIGTERM"] as const) process.on(signal, () => process.exit(130));
 }
 
+/**
+ * The command that runs a file with the executable of a runtime.
+ *
+ * @param isInstalled Whether the file imports the built package instead of the sources.
+ */
+export function commandFor(executable: string, isInstalled: boolean = false): readonly string[] {
+  const name = executable === process.execPath && "Deno" in globalThis
+    ? "deno"
+    : basename(executable);
+  if (name.startsWith("deno")) return [executable, "run", "-A", "--no-check"];
+  return isInstalled ? [executable] : [executable, "--conditions=source"];
+}
+
 /** The command that runs a source file on the current runtime. */
 export function thisRuntime(): readonly string[] {
-  const flags = "Deno" in globalThis ? ["run", "-A", "--no-check"] : ["--conditions=source"];
-  return [process.execPath, ...flags];
+  return commandFor(process.execPath);
 }
 
 /** A child process. Disposal kills it. */
@@ -79,12 +99,8 @@ export class Program implements AsyncDisposable {
       readonly isInstalled?: boolean;
     },
   ): Program {
-    const flags = basename(runtime).startsWith("deno")
-      ? ["run", "-A", "--no-check"]
-      : isInstalled
-      ? []
-      : ["--conditions=source"];
-    return new Program([runtime, ...flags, module], { env, requestTimeoutMs: TIMEOUT_MS });
+    const command = [...commandFor(runtime, isInstalled), module];
+    return new Program(command, { env, requestTimeoutMs: TIMEOUT_MS });
   }
 
   /** @param command The executable and its arguments. File URLs are converted to paths. */

@@ -4,9 +4,12 @@ import { Hono } from "hono";
 import {
   Cluster,
   type ClusterOptions,
+  etcd,
+  postgres,
   raft,
   type RaftCoordinationOptions,
 } from "../../cluster/mod.ts";
+import { engineInternalsOf } from "../../cluster/member/internals.ts";
 import type { Encryption } from "../../kit/secrets.ts";
 
 /** Options of `join`. */
@@ -22,6 +25,12 @@ export interface MemberStart extends RaftCoordinationOptions {
   readonly maxDataBytes?: number;
   /** Whether it runs in a Hono app on the runtime's default server. @default {false} */
   readonly isMounted?: boolean;
+  /** Coordinates through the etcd at these endpoints instead of Raft. */
+  readonly etcdEndpoints?: readonly string[] | undefined;
+  /** Coordinates through the PostgreSQL at this URL instead of Raft. */
+  readonly postgresUrl?: string | undefined;
+  /** Further options, which take precedence. */
+  readonly options?: Partial<ClusterOptions>;
 }
 
 const silent = () => {};
@@ -48,19 +57,27 @@ export const member = {
       secret,
       encryption,
       isMounted,
+      etcdEndpoints,
+      postgresUrl,
+      options: further,
       ...rest
     }: MemberStart,
   ) {
     const addrOf = (port: number) => `${hosts?.[port] ?? "127.0.0.1"}:${port}`;
     const options = {
       name: `m${port}`,
-      coordination: raft(rest),
+      coordination: etcdEndpoints
+        ? etcd({ endpoints: etcdEndpoints })
+        : postgresUrl
+        ? postgres({ connectionString: postgresUrl })
+        : raft(rest),
       partitions,
       replicas,
       ...(maxDataBytes !== undefined && { maxDataBytes }),
       ...(secret !== undefined && { secret }),
       ...(encryption !== undefined && { encryption }),
       logger: { debug: silent, info: silent, warn: silent, error: silent },
+      ...further,
     };
     const signal = AbortSignal.timeout(90_000);
     if (isMounted) {
@@ -69,7 +86,7 @@ export const member = {
     } else {cluster = await Cluster.join({
         ...options,
         listen: addrOf(port),
-        seeds: seeds.map(addrOf),
+        ...seeds.length > 0 && { seeds: seeds.map(addrOf) },
         signal,
       });}
     cluster.addEventListener("partitionLost", ({ detail }) => lost.push(detail.partition));
@@ -96,10 +113,17 @@ export const member = {
     }
   },
   lost: () => lost,
+  /** The health's reasons, the controller's name, and the names of each partition's replicas. */
+  view: () => ({
+    reasons: cluster.health.reasons,
+    controller: engineInternalsOf(cluster, "inspect").running("inspect").strategy.controller?.name,
+    replicas: cluster.partitions.map(({ replicas }) => replicas.map(({ name }) => name).sort()),
+  }),
   close: () => cluster.close(),
   leave: () => cluster.leave(),
   get: (key: string) => cluster.store<string>("texts").get(key),
   set: (key: string, text: string) => cluster.store("texts").set(key, text),
+  clear: () => cluster.store("texts").clear(),
   append: (key: string, text: string) =>
     cluster.store<string>("texts").update(key, (old = "") => old + text),
 };

@@ -1,5 +1,5 @@
 /**
- * The packages that objects are compared with. They are installed only in this folder, and loaded
+ * The packages of the Redis versions of the benchmarks. They are installed only in this folder, and loaded
  * without types.
  *
  * @module

@@ -4,13 +4,8 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { after, describe } from "node:test";
 import { ClusterError, etcd, postgres } from "../../../mod.ts";
-import {
-  eventually,
-  listenablePorts,
-  needsEtcd,
-  sideBySide,
-  startEtcd,
-} from "../etcd/client/_harness.ts";
+import { freePorts } from "../../../tests/_free_ports.ts";
+import { eventually, needsEtcd, sideBySide, startEtcd } from "../etcd/client/_harness.ts";
 import { EtcdGateway } from "../etcd/mod.ts";
 import { needsPostgres, startPostgres } from "../postgres/_harness.ts";
 import { decides, Members, settled } from "./_harness.ts";
@@ -59,7 +54,7 @@ async function unreachable(secret) {
   return {
     ...secret && { secret },
     partitions: 2,
-    advertiseAddr: `127.0.0.1:${await listenablePorts(1)}`,
+    advertiseAddr: `127.0.0.1:${await freePorts(1)}`,
   };
 }
 
@@ -80,7 +75,7 @@ for (const { strategy, needs, start, optionsOf, pinned, drop, copy } of SERVICES
       await using _root = {
         [Symbol.asyncDispose]: () => members.close().then(() => rm(root, { recursive: true })),
       };
-      const listen = `127.0.0.1:${await listenablePorts(1)}`;
+      const listen = `127.0.0.1:${await freePorts(1)}`;
       const join = (volume, listen) =>
         members.join(undefined, { listen, partitions: 2 }, { dir: `${root}/${volume}` });
       const first = await join("owner", listen);

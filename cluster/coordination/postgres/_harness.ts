@@ -11,9 +11,9 @@ import process from "node:process";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import type { Pool, PoolConfig } from "pg";
+import { freePorts } from "../../../tests/_free_ports.ts";
 import { needs } from "../../../tests/_needs.ts";
-import { listenablePorts } from "../etcd/client/_harness.ts";
-import { Program } from "../../../tests/support/program.ts";
+import { Program, type ServerHost } from "../../../tests/support/program.ts";
 import type { PostgresPool } from "./pool.ts";
 
 const PGBOUNCER = "/usr/sbin/pgbouncer";
@@ -38,13 +38,22 @@ export function needsPostgres(): { readonly skip: string | false } {
   };
 }
 
+/** Options of {@link startPostgres}. */
+export interface TestPostgresOptions {
+  /** @default {false} */
+  readonly fsync?: boolean;
+  readonly tls?: TlsFiles;
+  /** Runs the database there, on its default port and without PgBouncer. It needs root. */
+  readonly host?: ServerHost;
+}
+
 /** Resolves when both accept connections. The superuser is `app`, with the password `hunter2`. */
 export async function startPostgres(
-  { fsync = false, tls }: { readonly fsync?: boolean; readonly tls?: TlsFiles } = {},
+  { fsync = false, tls, host }: TestPostgresOptions = {},
 ): Promise<TestPostgres> {
-  const [port, bouncerPort] = await listenablePorts(2);
-  const directory = await mkdtemp(`${tmpdir()}/ck-postgres-`);
-  const server = new TestPostgres(directory, port!, bouncerPort!);
+  const [port, bouncerPort] = host ? [5432, 6432] : await freePorts(2);
+  const directory = await mkdtemp(`${host?.directory ?? tmpdir()}/ck-postgres-`);
+  const server = new TestPostgres(directory, port!, bouncerPort!, host);
   server.fsync = fsync;
   try {
     await server.create(tls);
@@ -86,6 +95,8 @@ export class TestPostgres {
   readonly #directory: string;
   readonly #port: number;
   readonly #bouncerPort: number;
+  readonly #host: ServerHost | undefined;
+  readonly #ip: string;
   readonly #user = process.getuid?.() === 0 ? NOBODY : undefined;
   readonly #pools: Pool[] = [];
   #server: Program | undefined;
@@ -96,11 +107,13 @@ export class TestPostgres {
     rmSync(this.#directory, { recursive: true, force: true, maxRetries: 3 });
   };
 
-  constructor(directory: string, port: number, bouncerPort: number) {
+  constructor(directory: string, port: number, bouncerPort: number, host?: ServerHost) {
     this.#directory = directory;
     this.#port = port;
     this.#bouncerPort = bouncerPort;
-    this.url = `postgres://app:hunter2@127.0.0.1:${port}/postgres`;
+    this.#host = host;
+    this.#ip = host?.ip ?? "127.0.0.1";
+    this.url = `postgres://app:hunter2@${this.#ip}:${port}/postgres`;
     this.bouncerUrl = this.url.replace(`:${port}`, `:${bouncerPort}`);
     process.on("exit", this.#atExit);
   }
@@ -126,7 +139,11 @@ export class TestPostgres {
       if (this.#user) await chown(file, NOBODY.uid, NOBODY.gid);
     }
     if (tls) await writeFile(`${directory}/data/postgresql.auto.conf`, "ssl = on\n");
+    if (this.#host) {
+      await writeFile(`${directory}/data/pg_hba.conf`, "host all app samenet trust\n");
+    }
     await this.start();
+    if (this.#host) return;
     this.#bouncer = this.#spawn([PGBOUNCER, "pgbouncer.ini"]);
     await this.#bouncer.writes("err", "process up");
   }
@@ -135,7 +152,7 @@ export class TestPostgres {
   start(): Promise<void> {
     const args = [
       "-Ddata",
-      "-h127.0.0.1",
+      `-h${this.#ip}`,
       `-p${this.#port}`,
       "-k",
       "",
@@ -231,6 +248,15 @@ export class TestPostgres {
   }
 
   #spawn(command: readonly string[]): Program {
-    return new Program(command, { cwd: this.#directory, ...this.#user });
+    const cwd = this.#directory;
+    // Only root can enter the host's namespace, so the user changes afterwards.
+    const asNobody = [
+      "setpriv",
+      `--reuid=${NOBODY.uid}`,
+      `--regid=${NOBODY.gid}`,
+      "--clear-groups",
+    ];
+    return this.#host?.start([...asNobody, ...command], { cwd }) ??
+      new Program(command, { cwd, ...this.#user });
   }
 }

@@ -6,21 +6,22 @@ import { Cluster } from "../../mod.ts";
 import { SILENT } from "../../../kit/logger.ts";
 import { freePorts } from "../../../tests/_free_ports.ts";
 import { copyFromRedis } from "../../../adapters/bullmq.ts";
+import { needsRedis, startRedis } from "../../../tests/support/redis.ts";
 import { on, take } from "./_harness.ts";
-import { skip, startRedis } from "./_harness_redis.ts";
 import { READS } from "./core/commands.ts";
 
 const SLOW = { timeout: 120_000 };
 const WEEK_MS = 7 * 86_400_000;
 
-describe("copyFromRedis()", { skip }, () => {
+describe("copyFromRedis()", needsRedis(), () => {
   let redis, connection, cluster, count = 0;
   const warnings = [];
   const logger = { ...SILENT, warn: (message, fields) => warnings.push({ message, ...fields }) };
   const warningsOf = (queue) => warnings.filter((one) => one.queue === queue.qualifiedName);
 
   before(async () => {
-    ({ redis, connection } = await startRedis());
+    redis = await startRedis();
+    connection = redis.connection;
     cluster = await Cluster.join({ listen: "127.0.0.1:0", logger });
   }, SLOW);
   after(() => Promise.all([cluster?.close(), redis?.end()]), SLOW);

@@ -6,6 +6,7 @@ import process from "node:process";
 import { after, before, describe, it } from "node:test";
 import { Cluster } from "../../mod.ts";
 import { bullmqBackend } from "../../../adapters/bullmq.ts";
+import { needsRedis, startRedis } from "../../../tests/support/redis.ts";
 import {
   DEDUPLICATION,
   draw,
@@ -18,9 +19,9 @@ import {
   unknownOptions,
   WORKER,
 } from "./_harness_options.ts";
-import { skip, startRedis } from "./_harness_redis.ts";
 import { randomOf } from "./core/_harness.ts";
 
+const { skip } = needsRedis();
 const SLOW = { timeout: 240_000 };
 const STEPS = 120;
 const NAMES = ["a", "b"];
@@ -241,7 +242,8 @@ describe("BullMQ on a member and on Redis", { skip }, () => {
   let redis, cluster, connection, nowMs = startMs;
 
   before(async () => {
-    ({ redis, connection } = await startRedis());
+    redis = await startRedis();
+    connection = redis.connection;
     cluster = await Cluster.join({ listen: "127.0.0.1:0", logger: false });
     // One clock serves all tests. The member would take a leap forward for a suspend, and lead again
     // without its last check for stalled jobs.

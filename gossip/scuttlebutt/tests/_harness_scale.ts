@@ -1,4 +1,4 @@
-/** Measurements of whole clusters, small in the suite and large in `bench/scuttlebutt.ts`. */
+/** Measurements of whole clusters. */
 import { assert } from "@std/assert";
 import { FaultWorld, type Process } from "./_harness_world.ts";
 
@@ -15,8 +15,6 @@ function world({ seed, maxPacketBytes = 1400 }: ScaleOptions): FaultWorld {
   return new FaultWorld({ seed, settings: { maxPacketBytes }, checks: false });
 }
 
-/** Rounds in which a write reaches nearly all nodes. */
-const SPREAD_ROUNDS = 8;
 /**
  * Maximum interval between the writes of {@link spreadRounds}. Concurrent writes spread
  * independently.
@@ -195,50 +193,4 @@ export function churn(
     graves: Math.max(...stats.map(({ graves }) => graves)),
     max,
   };
-}
-
-/** Options of {@link traffic}. */
-export interface TrafficOptions extends ScaleOptions {
-  /** Values of 16 bytes that are written each round in the whole cluster: one measurement each, one after the other. */
-  readonly keys: readonly number[];
-  /** Rounds of one measurement. */
-  readonly rounds: number;
-}
-
-/** Measures the steady-state bytes sent per node and round, for each write rate. */
-export function traffic(options: TrafficOptions): readonly number[] {
-  const w = world(options);
-  const { processes } = met(w, options);
-  quiesce(w, processes, options);
-  return options.keys.map((keys) => {
-    if (keys > 0) bytesOfRound(w, processes, { keys, rounds: SPREAD_ROUNDS });
-    return bytesOfRound(w, processes, { keys, rounds: options.rounds });
-  });
-}
-
-function bytesOfRound(
-  w: FaultWorld,
-  processes: readonly Process[],
-  options: { readonly keys: number; readonly rounds: number },
-): number {
-  const sent = (): number =>
-    processes.reduce((sum, { core }) => {
-      const { packetBytesOutbound, streamBytesOutbound } = core.scuttlebuttStats;
-      return sum + packetBytesOutbound + streamBytesOutbound;
-    }, 0);
-  const rounds = (): number =>
-    processes.reduce((sum, { core }) => sum + core.scuttlebuttStats.rounds, 0);
-  const [before, roundsBefore] = [sent(), rounds()];
-  for (let i = 0; i < options.rounds; i++) {
-    for (let k = 0; k < options.keys; k++) {
-      const value = String(i * options.keys + k).padStart(16, "0");
-      w.write(
-        processes[w.below(processes.length)]!,
-        `key-${String(k % 100).padStart(8, "0")}`,
-        value,
-      );
-    }
-    w.run(INTERVAL_MS * 1.05);
-  }
-  return (sent() - before) / (rounds() - roundsBefore);
 }

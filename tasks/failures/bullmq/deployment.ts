@@ -1,8 +1,8 @@
 /** The processes of one trial, and what they have reported. @module */
 import { appendFileSync } from "node:fs";
+import { startPostgres } from "../../../cluster/coordination/postgres/_harness.ts";
 import { eventually, type Program } from "../../../tests/support/program.ts";
 import { ADDRESSES, createBridge, Host } from "../../network/host.ts";
-import { startPostgres } from "../../network/services.ts";
 import type { RuntimeName } from "../../runtimes.ts";
 import type { Contents, Incarnation, Report } from "./checks.ts";
 import type { ProcessConfig } from "./process.ts";
@@ -44,8 +44,8 @@ export class Deployment {
     }
     if (persistence === "dir") deployment.#storage = { directory };
     if (persistence === "postgres") {
-      const connectionString = await startPostgres(deployment.#hosts.get("database")!, directory);
-      deployment.#storage = { connectionString };
+      const host = deployment.#hosts.get("database")!.forServers(directory);
+      deployment.#storage = { connectionString: (await startPostgres({ host })).url };
     }
     await deployment.restart(...deployment.members);
     await deployment.restart("client");

@@ -3,7 +3,6 @@
 //	CLUSTER_SECRET=… grpc [-partition N] [-entries N] [-bytes N] push|pull|put|get host:port
 //
 // It pushes entries that it makes up, and checks those that it pulls by their checksums.
-// "put" and "get" move as many bytes by plain HTTP, for comparison.
 package main
 
 import (
@@ -11,10 +10,7 @@ import (
 	"crypto/rand"
 	"encoding/json"
 	"flag"
-	"fmt"
-	"io"
 	"log"
-	"net/http"
 	"os"
 	"time"
 
@@ -34,12 +30,11 @@ var (
 // transfer is the progress of one partition.
 type transfer struct {
 	name     string
-	Count    uint32  `json:"count"`
-	Checksum uint32  `json:"checksum"`
-	Breaks   int     `json:"breaks"`
-	Seconds  float64 `json:"seconds"`
-	Status   string  `json:"status"`
-	Message  string  `json:"message"`
+	Count    uint32 `json:"count"`
+	Checksum uint32 `json:"checksum"`
+	Breaks   int    `json:"breaks"`
+	Status   string `json:"status"`
+	Message  string `json:"message"`
 }
 
 func main() {
@@ -47,21 +42,15 @@ func main() {
 	ctx, cancel := context.WithTimeout(context.Background(), 2*time.Minute)
 	defer cancel()
 	t := &transfer{name: rand.Text()}
-	started := time.Now()
 	var err error
 	switch verb, addr := flag.Arg(0), flag.Arg(1); verb {
 	case "push":
 		err = t.run(ctx, addr, t.push)
 	case "pull":
 		err = t.run(ctx, addr, t.pull)
-	case "put":
-		err = plain(ctx, http.MethodPut, addr, io.LimitReader(anyBytes{}, int64(*entries**size)))
-	case "get":
-		err = plain(ctx, http.MethodGet, addr, nil)
 	default:
-		log.Fatal("say push, pull, put or get, and an address")
+		log.Fatal("say push or pull, and an address")
 	}
-	t.Seconds = time.Since(started).Seconds()
 	t.Status, t.Message = status.Code(err).String(), status.Convert(err).Message()
 	if json.NewEncoder(os.Stdout).Encode(t) != nil || err != nil {
 		os.Exit(1)
@@ -82,25 +71,4 @@ func (t *transfer) run(ctx context.Context, addr string, call func(context.Conte
 		}
 		time.Sleep(20 * time.Millisecond)
 	}
-}
-
-type anyBytes struct{}
-
-func (anyBytes) Read(into []byte) (int, error) { return len(into), nil }
-
-func plain(ctx context.Context, method, addr string, body io.Reader) error {
-	request, err := http.NewRequestWithContext(ctx, method, "http://"+addr, body)
-	if err != nil {
-		return err
-	}
-	response, err := http.DefaultClient.Do(request)
-	if err != nil {
-		return err
-	}
-	defer response.Body.Close()
-	got, err := io.Copy(io.Discard, response.Body)
-	if err == nil && body == nil && got != int64(*entries**size) {
-		return fmt.Errorf("%d bytes came", got)
-	}
-	return err
 }

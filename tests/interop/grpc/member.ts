@@ -1,7 +1,7 @@
 // deno-lint-ignore-file no-console
 /**
  * A member that serves migration: `PORT GRPC_PORT HTTP_PORT [OPTIONS]`. Its service `http` answers `/calls` with how often the provider was
- * called, `/change` by changing its metadata, and `/bytes` as a plain file server would.
+ * called.
  *
  * @module
  */
@@ -10,52 +10,31 @@ import { once } from "node:events";
 import { createServer } from "node:http";
 import { createServer as createHttp2Server } from "node:http2";
 import process from "node:process";
-import { Readable } from "node:stream";
-import {
-  Cluster,
-  type ClusterOptions,
-  type DataEntry,
-  type DataLimits,
-  etcd,
-} from "../../../cluster/mod.ts";
+import { Cluster, type ClusterOptions, type DataEntry } from "../../../cluster/mod.ts";
 import { migrationHandler, serveMigration } from "../../../migrate/mod.ts";
 
 /** `OPTIONS`, as JSON. */
 export interface MemberOptions {
-  readonly limits?: DataLimits;
-  /** The endpoints of a coordinating etcd. The cluster's name is then `bench`. */
-  readonly endpoints?: readonly string[];
   /** One `node:http2` server on `PORT` serves both the members and gRPC. */
   readonly onePort?: boolean;
 }
 
 const [port, grpcPort, httpPort, json = "{}"] = process.argv.slice(2);
-const { limits = {}, endpoints, onePort }: MemberOptions = JSON.parse(json);
+const { onePort }: MemberOptions = JSON.parse(json);
 const tables = new Map<number, DataEntry[]>();
 const calls = { exports: 0, imports: 0 };
-let file: Uint8Array[] = [];
 
-createServer(async (request, response) => {
-  if (request.url === "/change") {
-    await cluster.updateSelf({ metadata: { changedAt: String(Date.now()) } });
-  } else if (request.url === "/bytes") {
-    if (request.method === "GET") return Readable.from(file).pipe(response);
-    file = [];
-    file = await Array.fromAsync(request);
-  }
-  response.end(JSON.stringify(calls));
-}).listen(Number(httpPort), "127.0.0.1");
+createServer((_, response) => response.end(JSON.stringify(calls)))
+  .listen(Number(httpPort), "127.0.0.1");
 
 const addr = `127.0.0.1:${port}`;
 const options: ClusterOptions = {
   advertiseAddr: addr,
-  ...endpoints && { clusterName: "bench", coordination: etcd({ endpoints }) },
   services: { http: `:${httpPort}` },
   secret: "wonder",
   replicas: 1,
   provide: {
     durable: false,
-    limits,
     export(partition) {
       calls.exports++;
       return tables.get(partition) ?? [];

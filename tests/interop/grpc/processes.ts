@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { packages, rootFolder, run, runtime, type RuntimeName } from "../../../tasks/runtimes.ts";
+import { commandOf, packages, rootFolder, run, type RuntimeName } from "../../../tasks/runtimes.ts";
 import { freePorts } from "../../_free_ports.ts";
 import { MemberProcess } from "../../_harness_members.ts";
 import { goTool } from "../kinds.ts";
@@ -14,14 +14,13 @@ export interface Moved {
   readonly count: number;
   readonly checksum: number;
   readonly breaks: number;
-  readonly seconds: number;
   readonly status: string;
   readonly message: string;
 }
 
 /** Runs the Go client once. */
 export type GoClient = (
-  verb: "push" | "pull" | "put" | "get",
+  verb: "push" | "pull",
   addr: string,
   options?: {
     readonly entries?: number;
@@ -50,12 +49,6 @@ export async function goClient(): Promise<GoClient> {
   };
 }
 
-/** The command that runs a program on a runtime. */
-export async function commandOf(name: RuntimeName): Promise<readonly string[]> {
-  await packages();
-  return [await runtime(name), ...name === "deno" ? ["run", "-A", "--no-check"] : []];
-}
-
 /** A running member and its addresses. */
 export interface Running extends AsyncDisposable {
   readonly process: MemberProcess;
@@ -69,6 +62,7 @@ export async function startMember(
   name: RuntimeName,
   options: MemberOptions = {},
 ): Promise<Running> {
+  await packages();
   const [port, grpc, http] = await freePorts(3);
   const args = [`${grpc}`, `${http}`, JSON.stringify(options)];
   const process = new MemberProcess(

@@ -4,15 +4,14 @@
  * @module
  */
 import { execFile, spawnSync } from "node:child_process";
-import { once } from "node:events";
 import { rmSync } from "node:fs";
 import { mkdtemp, rm } from "node:fs/promises";
-import { type AddressInfo, createServer } from "node:net";
 import { tmpdir } from "node:os";
 import process from "node:process";
 import { it } from "node:test";
+import { freePorts } from "../../../../tests/_free_ports.ts";
 import { needs } from "../../../../tests/_needs.ts";
-import { Program } from "../../../../tests/support/program.ts";
+import { Program, type ServerHost } from "../../../../tests/support/program.ts";
 
 /** Options for `describe`. Without the programs `etcd` and `etcdctl` tests are skipped; in CI they fail. */
 export function needsEtcd(): { readonly skip: string | false } {
@@ -41,13 +40,17 @@ export interface TestEtcdOptions {
   readonly flags?: readonly string[];
   /** Paths of PEM files. Clients must show a certificate. */
   readonly tls?: { readonly ca: string; readonly cert: string; readonly key: string };
+  /** Runs a single member there, on etcd's default ports. */
+  readonly host?: ServerHost;
 }
 
 /** Resolves when it answers. */
 export async function startEtcd(options: TestEtcdOptions = {}): Promise<TestEtcd> {
   for (let tries = 1;; tries++) {
-    const ports = await listenablePorts(2 * (options.members ?? 1));
-    const etcd = new TestEtcd(options, ports, await mkdtemp(`${tmpdir()}/ck-etcd-`));
+    const { host, members = 1 } = options;
+    const ports = host ? [2379, 2380] : await freePorts(2 * members);
+    const directory = await mkdtemp(`${host?.directory ?? tmpdir()}/ck-etcd-`);
+    const etcd = new TestEtcd(options, ports, directory);
     try {
       await etcd.start();
       return etcd;
@@ -73,7 +76,8 @@ export class TestEtcd {
   constructor(options: TestEtcdOptions, ports: readonly number[], directory: string) {
     const count = ports.length / 2;
     const scheme = options.tls ? "https" : "http";
-    this.endpoints = ports.slice(0, count).map((port) => `${scheme}://127.0.0.1:${port}`);
+    const ip = options.host?.ip ?? "127.0.0.1";
+    this.endpoints = ports.slice(0, count).map((port) => `${scheme}://${ip}:${port}`);
     this.#peers = ports.slice(count).map((port) => `http://127.0.0.1:${port}`);
     this.#options = options;
     this.#directory = directory;
@@ -176,8 +180,8 @@ export class TestEtcd {
   }
 
   #spawn(member: number): Promise<void> {
-    const { flags = [], tls } = this.#options;
-    const child = new Program([
+    const { flags = [], tls, host } = this.#options;
+    const command = [
       "etcd",
       ...this.#place(member),
       `--listen-peer-urls=${this.#peers[member]}`,
@@ -188,7 +192,8 @@ export class TestEtcd {
       ...tls ? [`--cert-file=${tls.cert}`, `--key-file=${tls.key}`] : [],
       ...tls ? [`--trusted-ca-file=${tls.ca}`, "--client-cert-auth"] : [],
       ...flags,
-    ]);
+    ];
+    const child = host?.start(command) ?? new Program(command);
     this.#programs.set(member, child);
     return child.writes("err", "serving client traffic");
   }
@@ -203,22 +208,6 @@ function run(program: string, args: readonly string[]): Promise<string> {
       (error, out) => error ? reject(error) : resolve(out),
     )
   );
-}
-
-/** Ports below the ephemeral range, so that no connection takes one while etcd is stopped. */
-export async function listenablePorts(count: number): Promise<readonly number[]> {
-  const ports = new Set<number>();
-  for (let tries = 0; ports.size < count; tries++) {
-    const server = createServer().listen(12_000 + Math.floor(Math.random() * 20_000), "127.0.0.1");
-    try {
-      await once(server, "listening");
-      ports.add((server.address() as AddressInfo).port);
-      await new Promise((resolve) => server.close(resolve));
-    } catch (error) {
-      if (tries > 100) throw error;
-    }
-  }
-  return [...ports];
 }
 
 /** An `it` whose tests all run during the first one: they mostly wait for leases. */

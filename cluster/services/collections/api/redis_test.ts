@@ -2,8 +2,8 @@
 import { assert, assertEquals } from "@std/assert";
 import { after, before, describe, it } from "node:test";
 import { seeded } from "../../../../kit/pure/_harness_seeded.ts";
+import { needsRedis, startRedis } from "../../../../tests/support/redis.ts";
 import { clusterOf, range } from "../../../store/_harness.ts";
-import { skip, startRedis } from "../../bullmq/_harness_redis.ts";
 import { MAX_INLINE_ITEMS, MAX_INLINE_LENGTH } from "../core/records.ts";
 import { lists, sets } from "../mod.ts";
 
@@ -146,11 +146,11 @@ const SETS = {
   ],
 };
 
-describe("seeded sequences of calls", { skip }, () => {
+describe("seeded sequences of calls", needsRedis(), () => {
   let server, redis;
   before(async () => {
     const [{ Redis }, started] = await Promise.all([import("ioredis"), startRedis()]);
-    [server, redis] = [started.redis, new Redis(started.connection)];
+    [server, redis] = [started, new Redis(started.connection)];
   }, { timeout: 60_000 });
   after(async () => {
     await redis?.quit();

@@ -2,16 +2,12 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { describe } from "node:test";
 import { createClient } from "../../../client/mod.ts";
-import {
-  listenablePorts,
-  needsEtcd,
-  sideBySide,
-  startEtcd,
-} from "../../../coordination/etcd/client/_harness.ts";
+import { needsEtcd, sideBySide, startEtcd } from "../../../coordination/etcd/client/_harness.ts";
 import { Members } from "../../../coordination/external/_harness.ts";
 import { needsPostgres, startPostgres } from "../../../coordination/postgres/_harness.ts";
 import { StoppedError } from "../../../../kit/stopped_error.ts";
 import { etcd, postgres } from "../../../../mod.ts";
+import { freePorts } from "../../../../tests/_free_ports.ts";
 import { runtimeOf } from "../../../store/wal/_harness.ts";
 import { eventually, Program } from "../../../../tests/support/program.ts";
 import { queue } from "../../messaging.ts";
@@ -73,7 +69,7 @@ for (const [kind, needs] of [["PostgreSQL", needsPostgres()], ["etcd", needsEtcd
       for (const id of ["1", "2", "3", "huge"]) {
         await tasks.add(0, { id, attempts: 2, backoffMs: 0 });
       }
-      const listen = `127.0.0.1:${await listenablePorts(1)}`;
+      const listen = `127.0.0.1:${await freePorts(1)}`;
       for (const isFirst of [true, false]) {
         const env = {
           CK_SECRET: secret,
@@ -115,7 +111,7 @@ for (const [kind, needs] of [["PostgreSQL", needsPostgres()], ["etcd", needsEtcd
     if (kind === "etcd") return; // its tasks do not outlast the last member
     it("lets only a signal or close() end a client's wait for a result", async () => {
       await using site = await start(kind);
-      const listen = `127.0.0.1:${await listenablePorts(1)}`;
+      const listen = `127.0.0.1:${await freePorts(1)}`;
       const old = await site.join("a", { listen });
       const id = await queue(old, "q", { keepResultMs: 600_000 }).add("May");
       const options = { endpoints: [listen], secret, timeoutMs: 4_000, logger: false };

@@ -1,6 +1,6 @@
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { Fleet } from "../fleet.ts";
+import { Fleet } from "./fleet.ts";
 
 /** Each member adds 1 to a number in one file a hundred times, under a lock. */
 export async function fileLock(runtime: string, size: number): Promise<string> {

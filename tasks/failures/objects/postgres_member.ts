@@ -1,19 +1,14 @@
 /** A member with the accounts of the PostgreSQL recipe, which can stop itself just before a query. */
 import process from "node:process";
+import pg from "pg";
 import { accounts, SCHEMA } from "../../../examples/objects/postgres.ts";
 import { Cluster, raft } from "../../../mod.ts";
-import type { Settings } from "../fleet.ts";
-import { requirePeer } from "../peers/packages.ts";
+import type { Settings } from "./fleet.ts";
 import { eventually } from "../../../tests/support/program.ts";
 import { serveCalls } from "../../../tests/support/remote.ts";
 
-const { name, listen, seeds, databasePort: port }: Settings = JSON.parse(process.env.SETTINGS!);
-const pool = new (requirePeer("pg").Pool)({
-  host: "127.0.0.1",
-  port,
-  user: "trial",
-  database: "postgres",
-});
+const { name, listen, seeds, databaseUrl }: Settings = JSON.parse(process.env.SETTINGS!);
+const pool = new pg.Pool({ connectionString: databaseUrl });
 const cluster = await Cluster.join({ name, listen, seeds, coordination: raft({ leaseMs: 1_000 }) });
 let woke: ((changedRows: number) => void) | undefined;
 const account = accounts(cluster, {
@@ -24,7 +19,7 @@ const account = accounts(cluster, {
       process.kill(process.pid, "SIGSTOP");
     }
     const result = await pool.query(sql, values);
-    report?.(result.rowCount);
+    report?.(result.rowCount!);
     return result;
   },
 }).get("it's mine");

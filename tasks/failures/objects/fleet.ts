@@ -1,9 +1,9 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { freePorts } from "../../tests/_free_ports.ts";
-import type { Usage } from "../../tests/support/remote.ts";
-import { Program } from "../../tests/support/program.ts";
+import { freePorts } from "../../../tests/_free_ports.ts";
+import type { Usage } from "../../../tests/support/remote.ts";
+import { Program } from "../../../tests/support/program.ts";
 
 /** Options of {@link Fleet.start}. */
 export interface FleetOptions {
@@ -15,10 +15,7 @@ export interface FleetOptions {
   readonly size?: number;
   readonly leaseMs?: number;
   readonly partitions?: number;
-  /** Members have no persistence. */
-  readonly inMemory?: boolean;
-  /** Of Redis or PostgreSQL. */
-  readonly databasePort?: number;
+  readonly databaseUrl?: string;
 }
 
 /** The content of a server's `SETTINGS` variable. */
