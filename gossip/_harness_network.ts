@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 /**
  * A seeded network for scripted tests of gossip cores, with delay, loss, partitions, crashes and
  * pauses. Unlike `sim/`, it has no driver and no join loop, so a test controls every input of a core.

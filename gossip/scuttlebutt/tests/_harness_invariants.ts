@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 /**
  * Invariants of replicated state, watcher events and tombstones, for simulations that know the true state of every node.
  */

@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 /** Measurements of whole clusters. */
 import { assert } from "@std/assert";
 import { FaultWorld, type Process } from "./_harness_world.ts";

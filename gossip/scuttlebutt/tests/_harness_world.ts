@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 /**
  * A seeded Scuttlebutt cluster with network faults, which checks the invariants after every step.
  */

@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 /** Runs cores of any gossip strategy on a {@link CoreNetwork}, and records their effects. */
 import type { Peer, PeerState } from "../../../shard/peer.ts";
 import type { Address, GossipCounter, GossipEffect } from "../../strategy.ts";

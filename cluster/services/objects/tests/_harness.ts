@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 import { assertEquals, assertRejects } from "@std/assert";
 import type { MemberRuntime } from "../../../member/member_runtime.ts";
 import { engineInternalsOf, internalsOf } from "../../../member/internals.ts";

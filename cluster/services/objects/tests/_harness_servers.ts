@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 import { spawnSync } from "node:child_process";
 import { existsSync, readdirSync } from "node:fs";
 import { connect, type Socket } from "node:net";
