@@ -18,7 +18,6 @@ const PROGRAMS = [
   "bench/data/writer.ts",
   "bench/objects/load.ts",
   "bench/requests/copy.ts",
-  "bench/sets/copy.ts",
   "tests/support/app/copy.ts",
   "tests/support/garbage.ts",
   "tests/support/program.ts",

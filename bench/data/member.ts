@@ -9,6 +9,7 @@ import { engineInternalsOf } from "../../cluster/member/internals.ts";
 import { cluster, member } from "../../tests/support/store_member.ts";
 import { serveCalls } from "../../tests/support/remote.ts";
 import { ENTRY_OVERHEAD_BYTES } from "../../cluster/store/table/table.ts";
+import { collectionCalls } from "./collection_calls.ts";
 import { type Done, flatOut, randomText, steadily, VALUE } from "./load.ts";
 
 const engine = () => engineInternalsOf(cluster, "measure").running("measure");
@@ -31,6 +32,7 @@ async function inParallel(count: number, step: (index: number) => Promise<unknow
 
 export const functions = {
   ...member,
+  ...collectionCalls,
   write(callers: number, ms: number) {
     const store = cluster.store("load");
     return flatOut(callers, ms, (key) => store.set(key, VALUE));
