@@ -19,8 +19,8 @@ import { alternate } from "./slices.ts";
 
 const CALLERS = 8;
 const SLICE_MS = 200;
-const WARM_TURNS = 6;
-const TURNS = 14;
+const WARM_TURNS = 4;
+const TURNS = 12;
 const MILLION = 1_000_000;
 
 /** The call of a store that each call is compared with. */
@@ -28,6 +28,7 @@ const BASELINES: Readonly<Record<CallName, CallName>> = {
   "store.set": "store.set",
   "capped push": "store.set",
   "add with a new score": "store.set",
+  "add or remove": "store.set",
   "store.get from the leader": "store.get from the leader",
   "has": "store.get from the leader",
   "range of a set": "store.get from the leader",

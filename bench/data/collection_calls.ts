@@ -12,8 +12,9 @@ const itemOf = (index: number) => `item:${index}`;
 const cpuMs = () => (({ user, system }) => (user + system) / 1_000)(process.cpuUsage());
 let longestTurnMs: number | undefined;
 let lastScore = 0;
+let toggles = 0;
 
-/** Each call is on one random item, and leaves the size of its collection as it is. */
+/** Each call is on one random item, and its collection keeps its size. */
 function callsOn(key: string, size: number) {
   const [store, list, set] = [cluster.store(NAME), lists(cluster, NAME), sets(cluster, NAME)];
   const index = () => Math.floor(Math.random() * size);
@@ -21,6 +22,10 @@ function callsOn(key: string, size: number) {
     "store.set": () => store.set(key, itemOf(index())),
     "capped push": () => list.push(key, [itemOf(index())], { maxLength: size }),
     "add with a new score": () => set.add(key, [itemOf(index())], { score: ++lastScore }),
+    "add or remove": () =>
+      ++toggles % 2 === 1
+        ? set.add(key, [`${process.pid}:${toggles}`], { score: lastScore - index() })
+        : set.remove(key, [`${process.pid}:${toggles - 1}`]),
     "store.get from the leader": () => store.get(key, { from: "leader" }),
     "has": () => set.has(key, itemOf(index())),
     "range of a set": () => set.range(key, { min: lastScore - index(), limit: 1 }),

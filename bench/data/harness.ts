@@ -39,7 +39,10 @@ export class Members implements AsyncDisposable {
   #seeds: readonly number[] | undefined;
 
   /** @param options `dir` holds the directories of all, and is removed at the end. */
-  constructor({ command }: Pick<Bench, "command">, options: Omit<MemberStart, "port" | "seeds"> = {}) {
+  constructor(
+    { command }: Pick<Bench, "command">,
+    options: Omit<MemberStart, "port" | "seeds"> = {},
+  ) {
     this.#command = command;
     this.#options = options;
   }

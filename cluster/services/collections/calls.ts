@@ -23,7 +23,7 @@ export const COLLECTION_CALLS: Endpoint<CollectionCalls> = {
   methods: { run: "request" },
 };
 
-/** A partition without data has no result for a query, and a named request keeps no empty one. */
+/** A query of a partition without data has no result, and nor has an add of no new item. */
 const resultOf = (served: Served): string => (served as Done).result ?? "";
 
 /** @throws {ClusterError} `upgradePending`, `restoring` */

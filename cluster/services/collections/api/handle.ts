@@ -60,13 +60,18 @@ export function checkedCount(name: string, value: unknown, min: number = 0): num
 }
 
 /** A string is refused, although it is iterable: it is mostly one item without its brackets. */
-export function checkedItems<T>(items: readonly T[]): readonly T[] {
+export function checkedItems<T>(items: readonly T[], encode: (item: T) => string): string[] {
   if (!Array.isArray(items)) invalid("'items' must be an array, as in [item]", items);
-  if (items.length <= MAX_CALL_ITEMS) return items;
-  throw new ClusterError(
-    "tooLarge",
-    `Cannot ${ACTION} with ${items.length} items as a call takes at most ${MAX_CALL_ITEMS}: split them`,
-  );
+  if (items.length > MAX_CALL_ITEMS) {
+    throw new ClusterError(
+      "tooLarge",
+      `Cannot ${ACTION} with ${items.length} items as a call takes at most ${MAX_CALL_ITEMS}: split them`,
+    );
+  }
+  // `map` would skip holes, and `Array.from` takes a microsecond.
+  const encoded = new Array<string>(items.length);
+  for (let i = 0; i < encoded.length; i++) encoded[i] = encode(items[i]);
+  return encoded;
 }
 
 export function checkOptions(options: unknown, known: readonly string[]): void {
@@ -237,7 +242,7 @@ export class Handle {
   }
 
   #checked(result: string): string {
-    if (!result.startsWith("!")) return result;
+    if (result[0] !== "!") return result;
     if (result === FAILURES.tooLarge) {
       throw this.#tooLarge("a result must fit 4 MiB: read it in pages, with 'limit'");
     }

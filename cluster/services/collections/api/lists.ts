@@ -61,7 +61,7 @@ export function lists<T = unknown>(
       const { maxLength } = options;
       const command = {
         type: "push",
-        items: Array.from(checkedItems(items), encode),
+        items: checkedItems(items, encode),
         maxLength: maxLength === undefined ? undefined : checkedCount("maxLength", maxLength, 1),
         ttlMs: handle.ttlOf(options),
       } as const;

@@ -65,7 +65,7 @@ export function sets(
       checkOptions(options, ADD_OPTIONS);
       const command = {
         type: "add",
-        items: Array.from(checkedItems(items), checkedItem),
+        items: checkedItems(items, checkedItem),
         score: checkedScore(options.score === undefined ? 0 : options.score),
         ttlMs: handle.ttlOf(options),
       } as const;
@@ -75,7 +75,7 @@ export function sets(
       checkOptions(options, SIGNAL);
       const command = {
         type: "remove",
-        items: Array.from(checkedItems(items), checkedItem),
+        items: checkedItems(items, checkedItem),
       } as const;
       return await handle.run(key, command, options, Number);
     },

@@ -48,7 +48,7 @@ export class TestPartition {
       ? { result: this.core.query(sent, this.now) }
       : this.core.call(sent, this.now, this.isFull);
     this.append(writes);
-    return result;
+    return result ?? "0";
   }
 
   /** Deletes one slice of garbage, and returns its size. */

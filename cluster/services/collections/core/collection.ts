@@ -35,6 +35,8 @@ export abstract class Body implements Collection {
   readonly number: number;
   /** Whether its header is gone, so that all its items are garbage. */
   isDeleted: boolean = false;
+  /** The deadline of its header. A call on a body thus reads no header. */
+  expiresAtMs: number = Infinity;
   protected readonly prefix: string;
   protected readonly read: Read;
 

@@ -1,6 +1,10 @@
 /**
- * The commands that a leader evaluates on one collection. A command is a line of JSON. A list's items
- * follow it, and form its results, one encoded value a line, so that no member decodes them.
+ * The commands that a leader evaluates on one collection. A command is JSON, except for the two most
+ * frequent, which are cheaper to parse. An absent number is empty there.
+ *
+ * - A push is `pMAX_LENGTH TTL`, and then one encoded value a line, so that no member decodes them.
+ *   A list's results are such lines too.
+ * - An add of one item is `aSCORE TTL`, a line break and the item.
  *
  * @module
  */
@@ -76,9 +80,10 @@ export type Command = CommonCommand | ListCommand | SetCommand;
 
 const name: Shape = (value) => typeof value === "string" && value.length <= MAX_NAME_LENGTH;
 const score: Shape = Number.isFinite;
+const ttlMs: Shape = (value) =>
+  value === undefined || (count(value) && (value as number) <= MAX_TTL_MS);
 
 const SHAPES = /* @__PURE__ */ (() => {
-  const ttlMs = optional((value) => count(value) && (value as number) <= MAX_TTL_MS);
   const min = optional(score), max = min;
   const paged = { limit: optional(count), reverse: optional(flag) };
   const items = listOf(name, MAX_CALL_ITEMS);
@@ -86,8 +91,7 @@ const SHAPES = /* @__PURE__ */ (() => {
   const of = <C extends Command>(own: Record<C["type"], Shape>) =>
     new Map<unknown, Shape>(Object.entries({ ...common, ...own }));
   return {
-    list: of<ListCommand>({
-      push: record({ ttlMs, maxLength: optional(count) }),
+    list: of<Exclude<ListCommand, { type: "push" }>>({
       shift: record({ count }),
       drop: record({ count }),
       slice: record({ start: count, ...paged }),
@@ -109,23 +113,48 @@ export function isQuery(type: Command["type"]): boolean {
 }
 
 export function encodeCommand(command: Command): string {
-  if (command.type !== "push") return JSON.stringify(command);
-  const { type, maxLength, ttlMs, items } = command;
-  const line = JSON.stringify({ type, maxLength, ttlMs });
-  return items.length === 0 ? line : `${line}\n${items.join("\n")}`;
+  if (command.type === "push") {
+    let text = `p${command.maxLength ?? ""} ${command.ttlMs ?? ""}`;
+    for (const item of command.items) text += `\n${item}`;
+    return text;
+  }
+  return command.type === "add" && command.items.length === 1
+    ? `a${command.score} ${command.ttlMs ?? ""}\n${command.items[0]}`
+    : JSON.stringify(command);
 }
 
-/** Returns `undefined` for a text that no handle of that kind sends. */
+/** Returns `undefined` for a string that no handle of that kind sends. */
 export function parseCommand(text: string, kind: "list" | "set"): Command | undefined {
-  const end = text.indexOf("\n");
-  let command;
+  if (text[0] === (kind === "list" ? "p" : "a")) return parseCompact(text);
   try {
-    command = JSON.parse(end < 0 ? text : text.slice(0, end));
+    const command = JSON.parse(text);
+    return SHAPES[kind].get(command?.type)?.(command) ? command : undefined;
   } catch {
     return undefined;
   }
-  if (!SHAPES[kind].get(command?.type)?.(command)) return undefined;
-  if (command.type !== "push") return command;
-  const items = command.items = end < 0 ? [] : text.slice(end + 1).split("\n", MAX_CALL_ITEMS + 1);
-  return items.length <= MAX_CALL_ITEMS && !items.includes("") ? command : undefined;
+}
+
+function parseCompact(text: string): Command | undefined {
+  const space = text.indexOf(" "), lineBreak = text.indexOf("\n");
+  const end = lineBreak < 0 ? text.length : lineBreak;
+  if (space < 0 || space > end) return undefined;
+  const first = numberIn(text, 1, space), ttl = numberIn(text, space + 1, end);
+  if (!ttlMs(ttl)) return undefined;
+  const rest = text.slice(end + 1);
+  if (text[0] === "a") {
+    const isValid = score(first) && lineBreak > 0 && name(rest);
+    return isValid ? { type: "add", items: [rest], score: first!, ttlMs: ttl } : undefined;
+  }
+  const items = lineBreak < 0
+    ? []
+    : rest.includes("\n")
+    ? rest.split("\n", MAX_CALL_ITEMS + 1)
+    : [rest];
+  const isValid = (first === undefined || count(first)) && items.length <= MAX_CALL_ITEMS &&
+    !items.includes("");
+  return isValid ? { type: "push", items, maxLength: first, ttlMs: ttl } : undefined;
+}
+
+function numberIn(text: string, start: number, end: number): number | undefined {
+  return start === end ? undefined : Number(text.slice(start, end));
 }

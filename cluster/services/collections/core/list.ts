@@ -142,7 +142,7 @@ export function executeOnList(list: List, command: ListCommand, writes: Write[])
   switch (command.type) {
     case "push": {
       const { items, maxLength = Infinity } = command;
-      const kept = items.slice(Math.max(0, items.length - maxLength));
+      const kept = items.length > maxLength ? items.slice(items.length - maxLength) : items;
       list.dropOldest(Math.max(0, size + kept.length - maxLength), writes);
       list.append(kept, writes);
       return String(list.size);

@@ -7,7 +7,7 @@ import { KEEP_VALUE, type Write, writeOf } from "../../../store/core/change.ts";
 import { current, type Now, type Outcome } from "../../../store/core/evaluate.ts";
 import { isCollectionKey } from "../../../store/core/keys.ts";
 import type { LogTail } from "../../../store/core/log_tail.ts";
-import type { Operation } from "../../../store/core/operation.ts";
+import type { Operation, Value } from "../../../store/core/operation.ts";
 import { Body, type BodyPlace, type Collection, type Inline, type Read } from "./collection.ts";
 import {
   type Command,
@@ -34,6 +34,8 @@ const SLICE_ENTRIES = 512;
 const ITEM_WORK = 3;
 /** While memory is full, capped pushes may add this much to a partition beyond what they drop. */
 export const MAX_OVERDRAFT: number = 256 * 1024;
+
+type Header = Pick<Value, "text" | "expiresAtMs">;
 
 /** Keeps the bodies of a partition's large collections, and finds their garbage. */
 export class Collections {
@@ -83,8 +85,8 @@ export class Collections {
       }
     }
     for (const body of found.values()) {
-      const header = this.#read(body.headerKey);
-      if (header !== null && bodyIn(header) === body.number) this.#adopt(body, header);
+      const header = this.#tail.get(body.headerKey);
+      if (bodyIn(header.text ?? "") === body.number) this.#adopt(body, header);
       else body.isDeleted = true;
       this.#noteGarbage(body);
       yield ITEM_WORK;
@@ -106,7 +108,7 @@ export class Collections {
   grows({ key, text }: Operation): boolean {
     const command = commandOf(key, text);
     if (command?.type !== "add" && command?.type !== "push") return false;
-    const collection: Collection = this.#open(key, this.#read(key));
+    const collection: Collection = this.#open(key, this.#tail.get(key));
     if (command.type === "add") {
       return command.items.some((item) => (collection as ScoredSet).scoreOf(item) === undefined);
     }
@@ -119,7 +121,7 @@ export class Collections {
   query({ key, text }: Operation, now: Now): string {
     const command = commandOf(key, text);
     if (command === undefined || !isQuery(command.type)) return FAILURES.malformed;
-    return execute(key, this.#open(key, current(this.#tail, key, now).text), command, []);
+    return execute(key, this.#open(key, this.#currentHeader(key, now)), command, []);
   }
 
   /** The outcome must be appended, or this object is of no further use. */
@@ -129,41 +131,54 @@ export class Collections {
       return { writes: [], result: FAILURES.malformed };
     }
     if (!isFull) this.#overdraft = 0;
-    const old = current(this.#tail, key, now);
+    const old = this.#currentHeader(key, now);
     const writes: Write[] = [];
-    const collection = this.#open(key, old.text);
-    const result = execute(key, collection, command, writes);
+    const collection = this.#open(key, old);
+    const executed = execute(key, collection, command, writes);
+    // Each replica keeps a result for retries, unless it is `null`. A handle takes that for 0.
+    const result = command.type === "add" && executed === "0" ? null : executed;
     if (command.type === "delete" || collection.size === 0) {
       if (old.text !== null) writes.push([key, null]);
       return { writes, result, mayGoUnlogged: true };
     }
     const ttlMs = "ttlMs" in command ? command.ttlMs : undefined;
     const expiresAtMs = ttlMs === undefined ? old.expiresAtMs : now.wallMs + (ttlMs || Infinity);
-    const header = this.#headerOf(key, collection, writes);
+    const stored = this.#storedForm(key, collection, writes), { header } = stored;
+    if (stored instanceof Body) stored.expiresAtMs = expiresAtMs;
     if (header !== old.text) writes.push(writeOf(key, header, expiresAtMs));
     else if (expiresAtMs !== old.expiresAtMs) writes.push(writeOf(key, KEEP_VALUE, expiresAtMs));
     return { writes, result, mayGoUnlogged: true };
   }
 
-  #open(key: string, header: string | null): Inline | Body {
-    if (header === null || !hasBody(header)) {
-      return isOfSet(key) ? new InlineSet(header) : new InlineList(header);
+  /** Logs the expiry of a collection whose deadline has passed. */
+  #currentHeader(key: string, now: Now): Header {
+    const body = this.#bodies.get(key);
+    return body !== undefined && body.expiresAtMs > now.expiryMs
+      ? { text: body.header, expiresAtMs: body.expiresAtMs }
+      : current(this.#tail, key, now);
+  }
+
+  #open(key: string, header: Header): Inline | Body {
+    const { text } = header;
+    if (text === null || !hasBody(text)) {
+      return isOfSet(key) ? new InlineSet(text) : new InlineList(text);
     }
     // Files that were salvaged in part may have a header without items.
-    return this.#bodies.get(key) ?? this.#adopt(this.#newBody(key, bodyIn(header)!), header);
+    return this.#bodies.get(key) ?? this.#adopt(this.#newBody(key, bodyIn(text)!), header);
   }
 
   /** Gives a collection a body once it has outgrown its header. */
-  #headerOf(key: string, collection: Inline | Body, writes: Write[]): string {
+  #storedForm(key: string, collection: Inline | Body, writes: Write[]): Collection {
     if (collection instanceof Body) {
       this.#noteGarbage(collection);
-      return collection.header;
+      return collection;
     }
-    const header = collection.size <= MAX_INLINE_ITEMS ? collection.header : undefined;
-    if (header !== undefined && header.length <= MAX_INLINE_LENGTH) return header;
+    const { size } = collection;
+    const header = size <= MAX_INLINE_ITEMS ? collection.header : undefined;
+    if (header !== undefined && header.length <= MAX_INLINE_LENGTH) return { size, header };
     const body = collection.moveTo(this.#placeOf(key, this.#lastBody + 1), writes);
     this.#bodies.set(key, body);
-    return body.header;
+    return body;
   }
 
   #placeOf(headerKey: string, body: number): BodyPlace {
@@ -176,8 +191,9 @@ export class Collections {
     return isOfSet(headerKey) ? new SetBody(place) : new ListBody(place);
   }
 
-  #adopt(body: Body, header: string): Body {
-    body.adopt(header);
+  #adopt(body: Body, { text, expiresAtMs }: Header): Body {
+    body.adopt(text!);
+    body.expiresAtMs = expiresAtMs;
     this.#bodies.set(body.headerKey, body);
     return body;
   }

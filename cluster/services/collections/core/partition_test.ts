@@ -293,15 +293,14 @@ describe("the decoders", () => {
       partition.append(writes);
       assertEquals(typeof partition.core.query(sent, partition.now), "string");
     }));
-    const push = (lines) =>
-      parseCommand(['{"type":"push"}', ...lines].join("\n"), "list")?.items.length;
+    const push = (lines) => parseCommand(["p ", ...lines].join("\n"), "list")?.items.length;
     assertEquals([range(MAX_CALL_ITEMS), range(MAX_CALL_ITEMS + 1), ["1", ""]].map(push), [
       MAX_CALL_ITEMS,
       undefined,
       undefined,
     ]);
     assertEquals([
-      parseCommand('{"type":"push"}', "set"),
+      parseCommand("p ", "set"),
       parseCommand('{"type":"touch","ttlMs":9e15}', "set"),
     ], [undefined, undefined]);
   });

@@ -40,9 +40,9 @@ export function headerKeyOf(namespace: string, key: string): string {
   return namespace + HEADER + key;
 }
 
-/** Whether an entry belongs to a set. */
+/** Whether an entry of a collection belongs to a set. */
 export function isOfSet(entryKey: string): boolean {
-  return entryKey.startsWith(SET_PREFIX);
+  return entryKey[1] === SET_PREFIX[1];
 }
 
 /** The user's key of a header, or `undefined` for another entry. */
@@ -77,5 +77,5 @@ export function parseItemKey(entryKey: string): ItemKey | undefined {
 
 /** Whether a header refers to a body, and so has no items itself. */
 export function hasBody(header: string): boolean {
-  return header.startsWith("{");
+  return header[0] === "{";
 }

@@ -1,7 +1,7 @@
 import { assert } from "../../../../kit/pure/assert.ts";
 import type { Row } from "./commands.ts";
 
-const MAX_BLOCK_SIZE = 256;
+const MAX_BLOCK_SIZE = 128;
 
 /** Parallel arrays, so that a million items are not a million more objects. */
 interface Block {
@@ -21,35 +21,37 @@ export function compareRows(item: string, score: number, other: Row): number {
 export class ScoreIndex {
   size: number = 0;
   readonly #blocks: Block[] = [];
+  /** A row for each block but the first, after all rows of earlier blocks and not after any of its own. A search thus visits one block. */
+  readonly #bounds: Block = { scores: [], items: [] };
 
   /** Does nothing for a row that it has. */
   add(row: Row): void {
     if (this.size === 0) this.#blocks.push({ scores: [], items: [] });
-    const [number, at] = this.#seek((item, score) => compareRows(item, score, row) <= 0);
-    const { scores, items } = this.#blocks[number]!;
-    if (items[at - 1] === row[0] && scores[at - 1] === row[1]) return;
+    const number = countUpTo(this.#bounds, row), block = this.#blocks[number]!;
+    const at = countUpTo(block, row), { scores, items } = block;
+    if (at > 0 && scores[at - 1] === row[1] && items[at - 1] === row[0]) return;
     this.size++;
-    scores.splice(at, 0, row[1]);
-    items.splice(at, 0, row[0]);
+    insert(block, at, row);
     if (items.length <= MAX_BLOCK_SIZE) return;
     const half = MAX_BLOCK_SIZE / 2;
+    insert(this.#bounds, number, [items[half]!, scores[half]!]);
     this.#blocks.splice(number + 1, 0, { scores: scores.splice(half), items: items.splice(half) });
   }
 
   delete(row: Row): void {
-    const [number, end] = this.#seek((item, score) => compareRows(item, score, row) <= 0);
-    const block = this.#blocks[number];
-    assert(block?.items[end - 1] === row[0], "only an item of a set is deleted from its index");
+    const number = countUpTo(this.#bounds, row), block = this.#blocks[number]!;
+    const at = countUpTo(block, row) - 1;
+    assert(block.items[at] === row[0], "only an item of a set is deleted from its index");
     this.size--;
-    if (block.items.length === 1) return void this.#blocks.splice(number, 1);
-    block.scores.splice(end - 1, 1);
-    block.items.splice(end - 1, 1);
+    if (block.items.length > 1) remove(block, at);
+    else this.#removeBlock(number);
   }
 
   /** Yields the rows after a place, or in reverse those before it. The index must not change meanwhile. */
   *rows(isBefore: IsBefore, reverse: boolean): Generator<Row> {
     const step = reverse ? -1 : 1;
-    let [number, at] = this.#seek(isBefore);
+    let number = countBefore(this.#bounds, isBefore);
+    let at = this.size === 0 ? 0 : countBefore(this.#blocks[number]!, isBefore);
     if (reverse) at--;
     for (let block = this.#blocks[number]; block !== undefined;) {
       for (; at >= 0 && at < block.items.length; at += step) {
@@ -62,27 +64,51 @@ export class ScoreIndex {
 
   /** Removes some items and returns them, or none once it is empty. */
   takeBlock(): readonly string[] {
-    const items = this.#blocks.pop()?.items ?? [];
+    if (this.size === 0) return [];
+    const { items } = this.#removeBlock(this.#blocks.length - 1);
     this.size -= items.length;
     return items;
   }
 
-  /** The last block that begins before the place, or the first, and the number of its rows before it. */
-  #seek(isBefore: IsBefore): [block: number, count: number] {
-    const blocks = this.#blocks;
-    let number = 0;
-    for (let high = blocks.length - 1; number < high;) {
-      const middle = (number + high + 1) >> 1, { items, scores } = blocks[middle]!;
-      if (isBefore(items[0]!, scores[0]!)) number = middle;
-      else high = middle - 1;
-    }
-    const block = blocks[number];
-    let count = 0;
-    for (let high = block?.items.length ?? 0; count < high;) {
-      const middle = (count + high) >> 1;
-      if (isBefore(block!.items[middle]!, block!.scores[middle]!)) count = middle + 1;
-      else high = middle;
-    }
-    return [number, count];
+  #removeBlock(number: number): Block {
+    remove(this.#bounds, Math.max(0, number - 1));
+    return this.#blocks.splice(number, 1)[0]!;
   }
+}
+
+function insert({ scores, items }: Block, at: number, row: Row): void {
+  if (at === items.length) {
+    scores.push(row[1]);
+    items.push(row[0]);
+  } else {
+    scores.splice(at, 0, row[1]);
+    items.splice(at, 0, row[0]);
+  }
+}
+
+function remove({ scores, items }: Block, at: number): void {
+  scores.splice(at, 1);
+  items.splice(at, 1);
+}
+
+/** The number of rows that are not after this one. Every write runs it, so it reads an item only for a tie. */
+function countUpTo({ scores, items }: Block, row: Row): number {
+  const item = row[0], score = row[1];
+  let count = 0;
+  for (let high = scores.length; count < high;) {
+    const middle = (count + high) >> 1, other = scores[middle]!;
+    if (other === score ? items[middle]! <= item : other < score) count = middle + 1;
+    else high = middle;
+  }
+  return count;
+}
+
+function countBefore({ scores, items }: Block, isBefore: IsBefore): number {
+  let count = 0;
+  for (let high = scores.length; count < high;) {
+    const middle = (count + high) >> 1;
+    if (isBefore(items[middle]!, scores[middle]!)) count = middle + 1;
+    else high = middle;
+  }
+  return count;
 }
