@@ -3,7 +3,7 @@
  * `deno task bench:collections [cost|memory|turns]… [--runtime node|bun|deno]`: lists and sets on three members with a secret.
  *
  * `cost` is the processor time of a call on one item, summed over the members, beside a store's call on the same key. Each member has
- * 8 callers, and the calls take turns in slices of 200 ms. `memory` is a member's heap and buffers for 100,000 sets of five UUIDs.
+ * 8 callers, and the calls take turns in slices of 150 ms. `memory` is a member's heap and buffers for 100,000 sets of five UUIDs.
  * `turns` is the longest turn of any member's event loop, for a list and a set of a million items each.
  *
  * @module
@@ -18,9 +18,9 @@ import { Members } from "./data/harness.ts";
 import { alternate } from "./slices.ts";
 
 const CALLERS = 8;
-const SLICE_MS = 200;
+const SLICE_MS = 150;
 const WARM_TURNS = 4;
-const TURNS = 12;
+const TURNS = 10;
 const MILLION = 1_000_000;
 
 /** The call of a store that each call is compared with. */
@@ -98,20 +98,24 @@ async function turns(members: Members): Promise<void> {
     await leader.end();
     await members.all[0]!.call("sizeOfSet", key);
   });
-  const join = await members.prepare(1);
+  const joined = (await members.prepare(1))();
+  const loaded = async (count: number) => {
+    const newest = members.all.at(-1)!;
+    while (await newest.call("entryCount").catch(() => 0) < count) await setTimeout(50);
+  };
+  // The start of a member compiles its modules in one long turn.
+  await Promise.race([loaded(1), joined]);
   await measure("loading a new member", async () => {
-    await join();
-    while (await members.all.at(-1)!.call("entryCount") < 2 * MILLION) await setTimeout(100);
+    await Promise.all([joined, loaded(2 * MILLION)]);
     await members.all[0]!.call("sizeOfSet", key);
   });
-  for (const how of ["deleting", "expiring", "trimming"] as const) {
-    if (await entryCount() === 0) await fill();
-    await measure(how, async () => {
-      await members.all[0]!.call("emptyCollections", key, how);
-      // A trimmed list keeps its header and one item.
-      while (await entryCount() > (how === "trimming" ? 2 : 0)) await setTimeout(100);
-    });
-  }
+  const empty = async (method: "endCollections" | "trimCollections", leftEntries: number) => {
+    await members.all[0]!.call(method, key);
+    while (await entryCount() > leftEntries) await setTimeout(100);
+  };
+  await measure("deleting the list while the set expires", () => empty("endCollections", 0));
+  await fill();
+  await measure("trimming both", () => empty("trimCollections", 2));
 }
 
 const parts = new Map([["cost", cost], ["memory", memory], ["turns", turns]]);

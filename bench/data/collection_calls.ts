@@ -61,17 +61,14 @@ export const collectionCalls = {
       while (next < count) await add(next++);
     }));
   },
-  /** Removes all items from the list and the set of a key, or all but one of the list's. */
-  async emptyCollections(key: string, how: "trimming" | "deleting" | "expiring") {
-    const [list, set] = [lists(cluster, NAME), sets(cluster, NAME)];
-    await Promise.all(
-      how === "trimming"
-        ? [list.push(key, [""], { maxLength: 1 }), set.removeRange(key, {})]
-        : [list, set].map((one) =>
-          how === "deleting" ? one.delete(key) : one.touch(key, { ttlMs: 1 })
-        ),
-    );
-  },
+  endCollections: (key: string) =>
+    Promise.all([lists(cluster, NAME).delete(key), sets(cluster, NAME).touch(key, { ttlMs: 1 })]),
+  /** Leaves only the list's header and one item. */
+  trimCollections: (key: string) =>
+    Promise.all([
+      lists(cluster, NAME).push(key, [""], { maxLength: 1 }),
+      sets(cluster, NAME).removeRange(key, {}),
+    ]),
   sizeOfSet: (key: string) => sets(cluster, NAME).size(key),
   leads: (key: string) => cluster.isLeader(key),
   /**
