@@ -6,6 +6,7 @@
  */
 import { Channels, Connection } from "../../../cluster/services/bullmq/api/connection.ts";
 import type { ClusterClient } from "../../../cluster/client/client.ts";
+import { lists } from "../../../cluster/services/collections/mod.ts";
 import { jobServiceOf } from "../../../cluster/services/jobs/engine/job_service.ts";
 import { coordinator, exclusive } from "../../../cluster/services/jobs/mod.ts";
 import { channel, queue } from "../../../cluster/services/messaging.ts";
@@ -105,6 +106,28 @@ export const TRIALS: Readonly<Record<string, Run>> = {
     await changeLeader();
     await deliver();
     return await store.get(name) !== 2 && "a write was executed again";
+  },
+
+  async push({ name, sim, client, delay, changeLeader, deliver }) {
+    const list = lists<number>(client, "lists");
+    delay(sim);
+    await Promise.all([list.push(name, [1]), list.push(name, [2])]);
+    await changeLeader();
+    await deliver();
+    return `${await list.range(name)}` !== "1,2" && "a push was repeated or overtaken";
+  },
+
+  async "abandoned shift"({ name, world, sim, client, delay, changeLeader, deliver }) {
+    const list = lists<number>(client, "lists"), caller = new AbortController();
+    delay(sim, "shift");
+    const shifted = list.shift(name, 1, { signal: caller.signal }).catch(() => {});
+    await world.wait(1);
+    caller.abort();
+    await shifted;
+    await list.push(name, [1]);
+    await changeLeader();
+    await deliver();
+    return await list.size(name) !== 1 && "an abandoned shift took a later item";
   },
 
   async hit({ name, sim, client, delay, deliver }) {

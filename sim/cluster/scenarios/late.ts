@@ -47,6 +47,13 @@ export const scenario: Scenario = {
         "true",
       ]),
     ]),
+    ...tripping("an abandoned shift", [
+      bug("late-shift-runs", "A leader runs a procedure's call that its client has given up.", [
+        "cluster/store/core/executor.ts",
+        "if (request === undefined) return this.#respond(caller, REFUSED.unsupported, 0);",
+        'if (request === undefined) return this.#respond(caller, REFUSED.unsupported, 0); if (type === "call" && input.operation.text?.includes("shift")) return this.#call(input, now);',
+      ]),
+    ]),
     ...tripping("a key was claimed", [
       bug("late-computation-claimed", "The attempts of getOrSet share one generation.", [
         "cluster/store/caller/store_caller.ts",
