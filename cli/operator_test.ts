@@ -128,6 +128,15 @@ describe("the operator's commands", needs("net", "read", "write", "run", "env", 
       assert(!text.includes("\x01") && !text.includes("\\u0001"), path);
     }
 
+    await sets(cluster, "online").add("k", ["a"]);
+    const [got, listed, ofStore] = await Promise.all([
+      run(1, cluster, ["get", "online", "k"]),
+      run(1, cluster, ["keys", "online"]),
+      run(0, cluster, ["keys", "x", "--prefix", "absent"]),
+    ]);
+    for (const { err } of [got, listed]) assertStringIncludes(err, '"online" names sets, and this');
+    assertEquals(ofStore.out, "");
+
     const [cleared, missing] = await Promise.all([
       run(0, cluster, ["clear", "lists", "x", "--yes"]),
       run(1, cluster, ["clear", "sets", "y", "--yes"]),

@@ -207,6 +207,28 @@ describe("alert rules and dashboards", { skip }, () => {
     promtool(["test", "rules"], { rule_files: [path(rules)], tests });
   });
 
+  it("name lists and sets as such", () => {
+    const labels = { store: "x", collection: "sets", instance: "a" };
+    const tests = [{
+      input_series: [["bytes", 90], ["limit_bytes", 100]].map(([name, value]) => ({
+        series: `clusterkit_store_${name}{store="x",collection="sets",instance="a"}`,
+        values: `${value}+0x10`,
+      })),
+      alert_rule_test: [{
+        alertname: "ClusterStoreNearlyFull",
+        eval_time: "10m",
+        exp_alerts: [{
+          exp_labels: { ...labels, severity: "warning" },
+          exp_annotations: {
+            summary: "90% of the maxBytes of the sets x is in use on a.",
+            description: text(rules).match(/At the limit, writes that add.*/)[0],
+          },
+        }],
+      }],
+    }];
+    promtool(["test", "rules"], { rule_files: [path(rules)], tests });
+  });
+
   it("are silent for a healthy cluster, and each fault fires its own alert", async () => {
     assertEquals(text(rules).match(/(?<=alert: )\w+/g)!.slice(), Object.keys(faults));
     const healthy = [...(await scraped()).matchAll(/^clusterkit_(\S+) (\S+)$/gm)]

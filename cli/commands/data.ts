@@ -13,7 +13,7 @@ import { Failure, type Outcome } from "../failure.ts";
 import type { Invocation } from "../invocation.ts";
 import { Operator } from "../member_connection.ts";
 import { flushed, note, print, printable, printJson, table } from "../terminal.ts";
-import { noteMissing } from "./inventory.ts";
+import { inventoryOf, noteMissing } from "./inventory.ts";
 
 /** `get STORE KEY`. */
 export async function get(invocation: Invocation): Promise<Outcome> {
@@ -21,6 +21,7 @@ export async function get(invocation: Invocation): Promise<Outcome> {
   const operator = await Operator.of(invocation);
   const entry = await operator.result<EncodedEntry | undefined>({ type: "get", store, key });
   if (entry === undefined) {
+    await assertNoCollections(invocation, store);
     throw new Failure("failed", `the store ${shown(store)} has no key ${shown(key)}`);
   }
   const { text, expiresAtMs } = entry;
@@ -49,14 +50,32 @@ export async function keys(invocation: Invocation): Promise<Outcome> {
   let left = invocation.integer("limit", 1, Number.MAX_SAFE_INTEGER) ?? Infinity;
   const operator = await Operator.of(invocation, Infinity);
   const lineOf = (key: string) => printable(invocation.has("json") ? JSON.stringify({ key }) : key);
+  let isEmpty = true;
   for await (
     const page of operator.results<string[]>({ type: "keys", store: invocation.argument, prefix })
   ) {
+    isEmpty = false;
     print(page.slice(0, left).map(lineOf));
     if ((left -= page.length) <= 0) break;
     await flushed();
   }
+  if (isEmpty) await assertNoCollections(invocation, invocation.argument);
   return "done";
+}
+
+/** Explains an empty result for a name that only lists or sets have. */
+async function assertNoCollections(invocation: Invocation, name: string): Promise<void> {
+  const inventory = await inventoryOf(invocation, name).catch(() => undefined);
+  const has = (type: "stores" | "lists" | "sets") =>
+    inventory?.[type]?.some((row) => row.name === name);
+  const type = (["lists", "sets"] as const).find(has);
+  if (type === undefined || has("stores")) return;
+  throw new Failure(
+    "failed",
+    `${
+      shown(name)
+    } names ${type}, and this command reads only stores: use list() and range() of ${type}(client, name) from @ck/cluster/collections`,
+  );
 }
 
 /** `objects KIND`: those that are live or have stored data. */

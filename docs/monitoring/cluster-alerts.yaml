@@ -127,7 +127,7 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "Calls to the store {{ $labels.store }} keep failing with {{ $labels.reason }}."
+          summary: "Calls to the {{ or $labels.collection \"store\" }} {{ $labels.store }} keep failing with {{ $labels.reason }}."
           description: >-
             The reason names the cause, and /cluster/health/detailed the remedy.
 
@@ -138,7 +138,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "One {{ $labels.op }} in 100 of the store {{ $labels.store }} takes over 250 ms."
+          summary: "One {{ $labels.op }} in 100 of the {{ or $labels.collection \"store\" }} {{ $labels.store }} takes over 250 ms."
           description: >-
             Look for a member with a blocked event loop, a slow disk or a slow link.
 
@@ -149,9 +149,9 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "The store {{ $labels.store }} takes {{ $value | humanizePercentage }} of its maxBytes on {{ $labels.instance }}."
+          summary: "{{ $value | humanizePercentage }} of the maxBytes of the {{ or $labels.collection \"store\" }} {{ $labels.store }} is in use on {{ $labels.instance }}."
           description: >-
-            At the limit its writes fail. Delete entries, set ttlMs or raise maxBytes.
+            At the limit, writes that add data fail. Delete data, set ttlMs or raise maxBytes.
 
       - alert: ClusterMemoryNearlyFull
         expr: |
