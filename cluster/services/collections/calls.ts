@@ -83,9 +83,12 @@ export class CollectionCalls {
     return (served, call) => {
       const first = resultOf(served);
       if (Number(first) !== REMOVAL_PAGE) return first;
-      const { partition, signal, operation: { key, text } } = call;
+      const { partition, operation: { key, text } } = call;
       // A new leader may serve the first page again.
       call.nextHandler = rest ??= (async () => {
+        // A page that was retried after the call has failed could remove what later calls add.
+        const ended = new AbortController(), { signal } = ended;
+        (call.onFinish ??= []).push(() => ended.abort());
         let removed = REMOVAL_PAGE;
         for (let result = first; Number(result) === REMOVAL_PAGE && !call.isFinished;) {
           const page = operation("call", key, text, HAS_PAGES);

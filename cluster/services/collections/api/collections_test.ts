@@ -10,6 +10,9 @@ import {
 import { describe, it } from "node:test";
 import { lists, memberOnly, sets } from "../../../../tests/support/callers.ts";
 import { assertRefused, clusterOf, MIB, range, usageOf } from "../../../store/_harness.ts";
+import { REFUSED } from "../../../store/core/operation.ts";
+import { runtimeOf } from "../../../store/wal/_harness.ts";
+import { assertCollections, writeCollections } from "./_harness.ts";
 
 const names = (count) => range(count).map(String);
 const keysOf = async (handle, options) => (await Array.fromAsync(handle.list(options))).sort();
@@ -107,7 +110,12 @@ describe("lists and sets", () => {
       assertEquals(await lists(member, "x").push("k", [1, 2, 3], { id: "1" }), 3);
       assertEquals(await lists(member, "x").shift("k", 1, { id: "1" }), [1]);
       assertEquals(await lists(member, "x").drop("k", 1, { id: "1" }), 1);
+      const set = sets(member, "x");
+      assertEquals(await set.add("k", ["a", "b"], { id: "1" }), 2);
+      assertEquals(await set.add("k", ["a"], { score: -1, id: "2" }), 0);
+      assertEquals(await set.take("k", 1, { id: "1" }), [{ item: "a", score: -1 }]);
     }
+    assertEquals(await sets(a, "x").range("k"), [{ item: "b", score: 0 }]);
     assertEquals(await lists(a, "x").range("k"), [3]);
   });
 
@@ -211,6 +219,36 @@ describe("lists and sets", () => {
     }
   });
 
+  it("are restored into partitions whose leaders have served calls before", async () => {
+    const { members: [a] } = await clusterOf("a");
+    await writeCollections(a);
+    const backup = await new Response(a.backup()).bytes();
+    const { members: [restored] } = await clusterOf("ab");
+    for (const key of ["large", "recreated"]) await sets(restored, "kept").delete(key);
+    await restored.restore(new Response(backup).body);
+    await assertCollections(restored);
+  });
+
+  it("send no page of a removal that has failed", memberOnly("internals"), async () => {
+    const { world, members: [a] } = await clusterOf("a");
+    const set = sets(a, "x"), { data } = runtimeOf(a), route = data.route.bind(data);
+    await fill(set, "k", 5_000);
+    let pagesLeft = 0;
+    data.route = (partition, operation, callback) =>
+      operation.text?.includes("removeRange") && pagesLeft-- <= 0
+        ? void (pagesLeft = 0, callback.resolve(REFUSED.busy))
+        : route(partition, operation, callback);
+    const removal = set.removeRange("k", {}).catch((error) => error);
+    await world.advance(20_000);
+    pagesLeft = 1;
+    await world.advance(11_000);
+    assertEquals((await removal).outcome, "unknown");
+    await set.add("k", ["later"]);
+    pagesLeft = Infinity;
+    await world.advance(1_000);
+    assertEquals(await set.has("k", "later"), true);
+  });
+
   for (const limit of ["maxBytes", "maxDataBytes"]) {
     it(`accept what does not grow, once they have reached ${limit}`, async () => {
       const { world, members: [a] } = await clusterOf(
@@ -266,6 +304,7 @@ describe("lists and sets", () => {
       const [call, Type, text] of [
         [() => list.push("k", "ab"), TypeError, "as in [item]"],
         [() => list.push("k", [undefined]), TypeError, "undefined"],
+        [() => list.push("k", new Array(1)), TypeError, "undefined"],
         [() => list.push("k", [1], { maxLength: 0 }), RangeError, "maxLength"],
         [() => list.push("k", [1], { confirm: "leader" }), TypeError, "confirm"],
         [() => list.push("k", [1], { id: "" }), TypeError, "'id'"],
@@ -282,7 +321,9 @@ describe("lists and sets", () => {
         [() => set.clear({ prefx: "a" }), TypeError, "prefx"],
       ]
     ) await assertRejects(call, Type, text);
-    assertThrows(() => lists(a, "x", { evict: "lru" }), TypeError, "evict");
+    for (const option of [{ evict: "lru" }, { confirm: "leader" }, { from: "nearest" }]) {
+      assertThrows(() => lists(a, "x", option), TypeError, Object.keys(option)[0]);
+    }
     assertThrows(() => sets(a, ""), TypeError, "name");
     assertEquals([await list.size("k"), await set.size("k")], [5, 0]);
   });

@@ -4,8 +4,8 @@ import fc from "fast-check";
 import { describe, it } from "node:test";
 import { operation } from "../../../store/core/operation.ts";
 import { LIST, SET, TestPartition } from "./_harness.ts";
-import { FAILURES, MAX_CALL_ITEMS, parseCommand, REMOVAL_PAGE } from "./commands.ts";
-import { MAX_OVERDRAFT } from "./partition.ts";
+import { encodeCommand, FAILURES, MAX_CALL_ITEMS, parseCommand, REMOVAL_PAGE } from "./commands.ts";
+import { Collections, MAX_OVERDRAFT } from "./partition.ts";
 import { headerKeyOf, itemPrefixOf, parseItemKey, placementKeyOf } from "./records.ts";
 
 const range = (count, from = 0) => Array.from({ length: count }, (_, i) => String(from + i));
@@ -229,7 +229,41 @@ describe("a set", () => {
   });
 });
 
+describe("a deadline", () => {
+  it("is logged by the read that reports it, so no leader with a slower clock revives it", () => {
+    for (const count of [1, 100]) {
+      for (const hasFailedOver of [false, true]) {
+        const partition = new TestPartition();
+        partition.run(SET, { type: "add", items: range(count), score: 0, ttlMs: 5 });
+        if (hasFailedOver) partition.failOver();
+        partition.nowMs += 4;
+        assertEquals(partition.run(SET, { type: "size" }), String(count));
+        partition.nowMs++;
+        assertEquals(partition.run(SET, { type: "size" }), "0");
+        partition.nowMs -= 5;
+        partition.failOver();
+        assertEquals(partition.run(SET, { type: "size" }), "0");
+      }
+    }
+  });
+});
+
 describe("a load", () => {
+  it("and a sweep work in slices, whatever the size of a collection", () => {
+    const partition = new TestPartition(), items = range(MAX_CALL_ITEMS);
+    partition.run(SET, { type: "add", items, score: 0 });
+    partition.run(LIST, { type: "push", items });
+    const work = [...new Collections(partition.tail, () => {}).load()];
+    assert(Math.max(...work) <= 2_048 && work.length < 50, `${work}`);
+    partition.failOver();
+    const { entries } = partition.replica;
+    partition.run(SET, { type: "delete" });
+    partition.run(LIST, { type: "drop", count: MAX_CALL_ITEMS - 1 });
+    assertEquals(entries.size, 2 * MAX_CALL_ITEMS + 1);
+    for (let count = partition.sweep(); count > 0; count = partition.sweep()) assert(count <= 512);
+    assertEquals(entries.size, 2);
+  });
+
   it("finds the garbage of a collection whose header goes meanwhile, and no later one meets it", () => {
     const add = { type: "add", items: range(2_000), score: 0 };
     for (const atSlice of [0, 2, 4]) {
@@ -274,6 +308,25 @@ describe("the decoders", () => {
     }
   });
 
+  it("read the compact commands as they were written", () => {
+    const unit = fc.constantFrom("\n", " ", "1", "a", "p", "\ud800");
+    const score = fc.double({ noNaN: true, noDefaultInfinity: true }).map((one) => one + 0);
+    const add = command("add", { items: fc.tuple(fc.string({ unit })), score, ttlMs });
+    const items = fc.array(fc.string({ unit }).map((one) => JSON.stringify(one)));
+    const push = command("push", { items, maxLength: optional(fc.maxSafeNat()), ttlMs });
+    fc.assert(fc.property(fc.oneof(add, push), (sent) => {
+      const kind = sent.type === "add" ? "set" : "list";
+      assertEquals(parseCommand(encodeCommand(sent), kind), { ...sent });
+    }));
+    for (const text of ["p", "p1", "p\n1 2", "p-1 ", "p1.5 ", "p x", "p 9e15", "p \n", "a0 \nx"]) {
+      assertEquals(parseCommand(text, "list"), undefined, text);
+    }
+    const long = `a0 \n${"x".repeat(1_025)}`;
+    for (const text of ["a \nx", "a0 ", "aInfinity \nx", "a0 -1\nx", "a0\n x", long]) {
+      assertEquals(parseCommand(text, "set"), undefined, text);
+    }
+  });
+
   it("refuse a command that no handle sends, and change nothing", () => {
     const partition = new TestPartition();
     const types = fc.constantFrom("push", "add", "take", "range", "slice", "drop", "constructor");
@@ -283,6 +336,7 @@ describe("the decoders", () => {
     );
     const texts = fc.oneof(
       fc.string(),
+      fc.string({ unit: fc.constantFrom(..."pa \n1-.e") }),
       fc.json(),
       fc.tuple(types, fields).map(([type, more]) => JSON.stringify({ type, ...more })),
     );
