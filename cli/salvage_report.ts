@@ -32,7 +32,7 @@ export interface SalvageReport {
   readonly earlier: readonly FolderPartitions[];
   /** Unused replicas of another history. */
   readonly diverged: readonly FolderPartitions[];
-  /** The entries of stores that tails have deleted. */
+  /** The deletions of tails in stores, lists and sets. */
   readonly deleted: Salvaged["deleted"];
   /** Whether the folders are tails, so that the backup has only the entries that their writes set. */
   readonly tailsOnly: boolean;
@@ -79,10 +79,8 @@ export function linesOf(report: SalvageReport): readonly string[] {
     ...used.map(({ folder, partitions }) => `From ${folder}: ${named(partitions)}.`),
     ...report.tailsOnly
       ? [
-        "The backup has only the entries that these uncommitted writes set, and none of their deletions.",
-        ...deleted.slice(0, MAX_SHOWN_KEYS).map(({ store, key }) =>
-          `They deleted the key ${JSON.stringify(key)} of the store ${JSON.stringify(store)}.`
-        ),
+        "The backup has only the entries and items that these uncommitted writes set, and none of their deletions.",
+        ...deleted.slice(0, MAX_SHOWN_KEYS).map(describeDeletion),
         ...deleted.length > MAX_SHOWN_KEYS ? [`--json lists all ${deleted.length} deletions.`] : [],
       ]
       : coverageOf(report),
@@ -105,6 +103,15 @@ export function linesOf(report: SalvageReport): readonly string[] {
     ),
     ...notRead.map((path) => `Not read: ${path}`),
   ];
+}
+
+function describeDeletion(
+  { store, key, collection, item, isTrimmed }: SalvageReport["deleted"][number],
+): string {
+  const of = `${collection ?? "store"} ${JSON.stringify(store)}`;
+  const subject = `the key ${JSON.stringify(key)} of the ${of}`;
+  if (item !== undefined) return `They removed ${JSON.stringify(item)} from ${subject}.`;
+  return isTrimmed ? `They removed the oldest items of ${subject}.` : `They deleted ${subject}.`;
 }
 
 function coverageOf({ partitions, used, missing, missingWithData }: SalvageReport): string[] {

@@ -14,6 +14,8 @@ import {
 import { queue } from "../cluster/services/messaging.ts";
 import { exclusive, objects, once } from "../cluster/services/objects/mod.ts";
 import { runtimeOf } from "../cluster/store/wal/_harness.ts";
+import { writeTails } from "../cluster/store/wal/tails.ts";
+import { nodeFileSystem } from "../kit/files/node_file_system.ts";
 import { freePorts } from "../tests/_free_ports.ts";
 import { needs } from "../tests/_needs.ts";
 import { eventually, Program } from "../tests/support/program.ts";
@@ -184,6 +186,25 @@ describe("salvage", needs("posix", "net", "read", "write", "run", "env", "sys"),
     assertMatch((await run(0, ...args, "--partial")).out, /bad\/log-.*only what precedes/);
     await using fresh = await restored("partial");
     assertEquals((await Array.fromAsync(fresh.store("orders").list())).length, KEYS.length - 1);
+  });
+
+  it("names what tails have deleted from stores, lists and sets", SLOW, async () => {
+    const keys = ["s\0k", "\x01set:a\0kk", "\x01set:b\0i1 1 kx", "\x01list:c\0i1 1 k0"];
+    const writes = keys.map((key) => [key, null]), directory = `${cwd}/tail-1`;
+    const changes = [{ position: 7, epoch: 1, timeMs: 0, writes, request: ["c", 1, 1] }];
+    fs.mkdirSync(directory);
+    await writeTails({ files: nodeFileSystem, directory }, "shop", [
+      { partition: 0, storedSince: 1, changes },
+    ]);
+    assertStringIncludes(
+      (await run(0, "salvage", "tail.backup", directory)).out,
+      [
+        'They deleted the key "k" of the store "s".',
+        'They deleted the key "k" of the sets "a".',
+        'They removed "x" from the key "k" of the sets "b".',
+        'They removed the oldest items of the key "k" of the lists "c".',
+      ].join("\n"),
+    );
   });
 
   it("reads the state in member.json, and refuses to mix clusters", SLOW, async () => {

@@ -125,6 +125,7 @@ import "../cluster/services/channels/engine/outbox_test.ts";
 import "../cluster/services/channels/engine/wire_test.ts";
 import "../cluster/services/collections/api/collections_test.ts";
 import "../cluster/services/collections/core/partition_test.ts";
+import "../cluster/services/collections/core/tails_test.ts";
 import "../cluster/services/jobs/api/acquire_test.ts";
 import "../cluster/services/jobs/api/concurrency_test.ts";
 import "../cluster/services/jobs/api/coordinator_test.ts";

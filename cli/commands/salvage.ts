@@ -35,14 +35,16 @@ export async function salvage(invocation: Invocation): Promise<Outcome> {
   const notRead = await omittedSources(sources);
   const output = await openOutput(file);
   try {
-    const salvaged = await backups.salvage(sources, invocation.has("partial")).catch((error) => {
-      throw new Failure(
-        "failed",
-        error.message + notRead.map((path) => `; not read: ${path}`).join(""),
-      );
-    });
-    const progress = { entries: 0, bytes: 0 };
     const { SERVICES } = await import("../../cluster/service_table.ts");
+    const salvaged = await backups.salvage(sources, SERVICES, invocation.has("partial")).catch(
+      (error) => {
+        throw new Failure(
+          "failed",
+          error.message + notRead.map((path) => `; not read: ${path}`).join(""),
+        );
+      },
+    );
+    const progress = { entries: 0, bytes: 0 };
     const chunks = backups.backupOf(
       salvaged,
       SERVICES,

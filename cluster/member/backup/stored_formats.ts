@@ -3,6 +3,7 @@
  *
  * @module
  */
+import type { Change } from "../../store/core/change.ts";
 import { describeConsumer } from "../../store/core/consumers.ts";
 import {
   COLLECTIONS,
@@ -10,6 +11,7 @@ import {
   isGrouped,
   serviceNamespaceOf,
 } from "../../store/core/keys.ts";
+import type { TailContent } from "../../store/core/tail_content.ts";
 import type { BackupEntry } from "./format.ts";
 
 /** The stored format of some of a service's entries. Its functions may throw for a malformed entry. */
@@ -27,6 +29,8 @@ export interface StoredFormat {
   readonly merge?: (restored: string, own: string) => string;
   /** Each partition has its own value of these keys. A restore merges all of them into every partition. */
   readonly isInEveryPartition?: true;
+  /** For entries that depend on each other. It gets all changes of a partition's saved tails, oldest first. */
+  readonly fromTails?: (changes: readonly Change[]) => TailContent;
 }
 
 /** The formats of stores and of all services. */
@@ -71,6 +75,10 @@ export class StoredFormats {
 
   isInEveryPartition(key: string): boolean {
     return this.#of(key)?.isInEveryPartition === true;
+  }
+
+  fromTailsOf(key: string): StoredFormat["fromTails"] | undefined {
+    return this.#of(key)?.fromTails;
   }
 
   #of(key: string): StoredFormat | undefined {

@@ -12,6 +12,7 @@ import {
 import { assertAvailable, COLLECTION_CALLS, CollectionCalls } from "./calls.ts";
 import { MAX_NAME_LENGTH, MAX_TEXT_LENGTH } from "./core/commands.ts";
 import { headerKeyOf, keyOfHeader, placementKeyOf } from "./core/records.ts";
+import { collectionsInTails } from "./core/tails.ts";
 import { serveCollections } from "./engine/serve.ts";
 
 /** The leader checks the command itself. */
@@ -45,5 +46,9 @@ export const collections: Service = {
     lists: (name, context) => clear("lists", name, context),
     sets: (name, context) => clear("sets", name, context),
   },
-  storedFormats: [{ namespaces: [namespaceOf(COLLECTIONS)], placementKeyOf }],
+  storedFormats: [{
+    namespaces: [namespaceOf(COLLECTIONS)],
+    placementKeyOf,
+    fromTails: collectionsInTails,
+  }],
 };

@@ -6,14 +6,15 @@
 import { bytesFromBase64 } from "../../../../kit/base64.ts";
 import { NO_STATE } from "../../../coordination/core/state.ts";
 import { versionAt, VERSIONS_PER_SECOND } from "../../../coordination/core/versions.ts";
-import { compareMarks } from "../../../store/core/change.ts";
-import { isCollectionKey, isGrouped, namespaceOf, TOMBSTONES } from "../../../store/core/keys.ts";
+import { type Change, compareMarks, expiresAtMsOf } from "../../../store/core/change.ts";
+import { isGrouped, namespaceOf, TOMBSTONES } from "../../../store/core/keys.ts";
 import { chunksOf } from "../../../store/core/snapshot.ts";
+import type { Deletion } from "../../../store/core/tail_content.ts";
 import { findFork, type OwnHistory, settlesChange } from "../../../store/core/timelines.ts";
 import type { Damage } from "../../../store/wal/read_only.ts";
 import type { Service } from "../../service.ts";
 import { encodeFrame, writeBackup } from "../format.ts";
-import { StoredFormats } from "../stored_formats.ts";
+import { type StoredFormat, StoredFormats } from "../stored_formats.ts";
 import { pagesOf } from "../pages.ts";
 import { stateFrames } from "../state_frames.ts";
 import { newestState, type SavedState } from "./saved_state.ts";
@@ -28,8 +29,8 @@ export interface Salvaged {
   readonly earlier: readonly Pick<StoredReplica, "partition" | "source">[];
   /** Replicas whose history has parted from the newest, as when other disks were restored. */
   readonly diverged: readonly Pick<StoredReplica, "partition" | "source">[];
-  /** The entries of stores that tails have deleted, which a backup cannot express. */
-  readonly deleted: readonly { readonly store: string; readonly key: string }[];
+  /** The deletions of tails in stores, lists and sets, which a backup cannot express. */
+  readonly deleted: readonly Deletion[];
   readonly damages: readonly Damage[];
   readonly saved: SavedState | undefined;
   /** The highest version of the cluster state in any file. */
@@ -45,12 +46,13 @@ export interface Salvaged {
  */
 export async function salvage(
   sources: readonly Source[],
+  services: readonly Service[],
   allowsDamage: boolean,
 ): Promise<Salvaged> {
   const newest = new Map<number, StoredReplica>();
   const occupied: Pick<StoredReplica, "partition" | "source" | "storedSince">[] = [];
   const histories: History[] = [];
-  const written = new Map<string, number>();
+  const tails = new Map<number, readonly Change[]>();
   const damages: Damage[] = [];
   let first: { readonly source: Source; readonly lineage: string } | undefined;
   let highest = 0;
@@ -97,7 +99,7 @@ export async function salvage(
           log: { epochEnds: replica.log.epochEnds },
         });
       }
-      for (const key of one.writtenKeys) written.set(key, partition);
+      if (one.isTail) tails.set(partition, [...tails.get(partition) ?? [], ...one.changes]);
       const best = newest.get(partition);
       if (best === undefined || compareReplicas(one, best) > 0) newest.set(partition, one);
       const unused = newest.get(partition) === one ? best : one;
@@ -111,16 +113,15 @@ export async function salvage(
     throw new Error(`no folder has a complete replica${causes.join("")}`);
   }
   const saved = await newestState(sources, first.lineage);
+  const formats = new StoredFormats(services);
+  const deleted = [...tails].flatMap(([partition, changes]) =>
+    completeTail(newest.get(partition)!, changes.toSorted(compareMarks), formats)
+  );
   return {
     replicas: [...newest.values()].sort((a, b) => a.partition - b.partition),
     earlier: occupied.filter((one) => one.storedSince < newest.get(one.partition)!.storedSince),
     diverged: histories.filter((one) => hasDiverged(one, newest.get(one.partition)!)),
-    deleted: [...written].flatMap(([key, partition]) => {
-      const isStored = newest.get(partition)!.replica.entries.peek(key).text !== null;
-      if (isStored || isGrouped(key) || isCollectionKey(key)) return [];
-      const namespace = namespaceOf(key);
-      return [{ store: namespace.slice(0, -1), key: key.slice(namespace.length) }];
-    }),
+    deleted,
     damages,
     saved,
     version: Math.max(highest, saved?.state.version ?? 0),
@@ -156,10 +157,10 @@ export function backupOf(
 
 /** Tails of one partition have different keys, so the older one adds to the newer. */
 function addMissing(
-  { replica: { entries }, writtenKeys }: StoredReplica,
+  { replica: { entries }, changes }: StoredReplica,
   older: StoredReplica,
 ): void {
-  const rewritten = new Set(writtenKeys);
+  const rewritten = keysOf(changes);
   for (const chunk of chunksOf(older.replica, () => 64 * 1024)) {
     for (const [key, text, position, expiresAtMs] of chunk.entries) {
       if (key.startsWith(TOMBSTONES)) continue; // its position says nothing about the newer tail
@@ -167,6 +168,36 @@ function addMissing(
       if (entries.peek(key).text === null) entries.apply(key, text, position, expiresAtMs);
     }
   }
+}
+
+/** Rebuilds the entries that are of no use alone, and returns what the tails have deleted. */
+function completeTail(
+  { replica: { entries }, last }: StoredReplica,
+  changes: readonly Change[],
+  formats: StoredFormats,
+): readonly Deletion[] {
+  const deletions: (readonly Deletion[])[] = [];
+  const rebuilds = new Set<NonNullable<StoredFormat["fromTails"]>>();
+  for (const key of keysOf(changes)) {
+    const fromTails = formats.fromTailsOf(key);
+    if (fromTails !== undefined) {
+      rebuilds.add(fromTails);
+      entries.apply(key, null, last.position);
+    } else if (!isGrouped(key) && entries.peek(key).text === null) {
+      const namespace = namespaceOf(key);
+      deletions.push([{ store: namespace.slice(0, -1), key: key.slice(namespace.length) }]);
+    }
+  }
+  for (const fromTails of rebuilds) {
+    const { writes, deleted } = fromTails(changes);
+    for (const one of writes) entries.apply(one[0], one[1], last.position, expiresAtMsOf(one));
+    deletions.push(deleted);
+  }
+  return deletions.flat();
+}
+
+function keysOf(changes: readonly Change[]): ReadonlySet<string> {
+  return new Set(changes.flatMap(({ writes }) => writes.map(([key]) => key)));
 }
 
 type History = OwnHistory & Pick<StoredReplica, "partition" | "source" | "storedSince" | "last">;

@@ -67,7 +67,7 @@ describe("salvage()", needs("read", "write"), () => {
   const sourcesAt = (paths) => Promise.all(paths.map((path) => findSource(join(root, path))));
 
   async function run(paths, { partial = false, wallMs = 0 } = {}) {
-    const salvaged = await salvage(await sourcesAt(paths), partial);
+    const salvaged = await salvage(await sourcesAt(paths), SERVICES, partial);
     const chunks = backupOf(salvaged, SERVICES, wallMs, () => {});
     const frames = await Array.fromAsync(readBackup(async () => (await chunks.next()).value));
     const all = (wanted) => frames.flatMap(({ type, content }) => type === wanted ? [content] : []);
@@ -107,6 +107,33 @@ describe("salvage()", needs("read", "write"), () => {
     }
     await tail("c/aside/tail-1", 5, { x: "1" });
     assertEquals(await omittedSources(await sourcesAt(["c"])), [join(root, "c/aside/tail-1")]);
+  });
+
+  it("gives the items of tails a header, and lists the deletions in lists and sets", async () => {
+    const set = "\x01set:s\0", list = "\x01list:l\0";
+    const tails = {
+      a: [[`${set}i7 1 kx`, "1"], [`${set}i7 1 ky`, "2"], [`${list}kgone`, "[1]"]],
+      b: [[`${set}i7 1 kx`, null], [`${list}kgone`, null], [`${list}i3 1 kzz`, "5"]],
+    };
+    for (const [epoch, [folder, writes]] of Object.entries(tails).entries()) {
+      const directory = join(root, folder);
+      const changes = [{ position: 7, epoch, timeMs: 0, writes, request: ["c", epoch, 0] }];
+      fs.mkdirSync(directory);
+      await writeTails({ files: nodeFileSystem, directory }, "shop-1", [
+        { partition: 0, storedSince: 1, changes },
+      ]);
+    }
+    const group = groupOf("collections").slice(2);
+    await assertBothOrders({
+      [`${group}${set}kk`]: '{"body":1}',
+      [`${group}${set}i1 1 ky`]: "2",
+      [`${group}${list}kk`]: '{"body":1}',
+      [`${group}${list}i1 1 k0`]: "5",
+    });
+    assertEquals((await run(["b", "a"])).deleted, [
+      { store: "s", collection: "sets", key: "k", item: "x" },
+      { store: "l", collection: "lists", key: "gone" },
+    ]);
   });
 
   for (const format of [1, 2]) {

@@ -1,5 +1,5 @@
 import { nodeFileSystem as files } from "../../../../kit/files/node_file_system.ts";
-import type { Mark } from "../../../store/core/change.ts";
+import type { Change, Mark } from "../../../store/core/change.ts";
 import type { Replica } from "../../../store/core/replica.ts";
 import { Replicas } from "../../../store/server/replicas.ts";
 import { type Damage, replayReadOnly } from "../../../store/wal/read_only.ts";
@@ -21,8 +21,8 @@ export interface StoredReplica {
   readonly isFragment: boolean;
   /** Whether it has only the writes at the end of a log. */
   readonly isTail: boolean;
-  /** The keys that a tail has written. Those that it has deleted have no entry. */
-  readonly writtenKeys: readonly string[];
+  /** The changes of a tail. The keys that they have deleted have no entry. */
+  readonly changes: readonly Change[];
 }
 
 /** The content of a source. */
@@ -55,14 +55,13 @@ export async function loadReplicas(source: Source): Promise<StoredReplicas> {
     version = Math.max(version, storedSince, recoveryVersion, replica.epoch, last.epoch);
     if (!replica.isComplete) continue;
     const isTail = id === TAIL_REPLICA;
-    const writtenKeys = (isTail ? replica.log.after(replica.log.commitIndex, Infinity) : [])
-      .flatMap(({ writes }) => writes.map(([key]) => key));
+    const changes = isTail ? replica.log.after(replica.log.commitIndex, Infinity) : [];
     // Followers learn of a commit after the client, so the tail may be acknowledged.
     replica.commit(last.position);
     const isFragment = damage?.isInSnapshot === true && partition === lastMade;
     const isDamaged = damage !== undefined;
     const stored = { partition, replica, source, storedSince, last };
-    replicas.push({ ...stored, isDamaged, isFragment, isTail, writtenKeys });
+    replicas.push({ ...stored, isDamaged, isFragment, isTail, changes });
   }
   return { lineage: content.lineage, replicas, version, damage };
 }
