@@ -122,7 +122,7 @@ groups:
     rules:
       - alert: ClusterStoreFailing
         expr: |
-          sum by (job, store, reason) (rate(clusterkit_store_failures_total[2m])) > 0
+          sum by (job, store, collection, reason) (rate(clusterkit_store_failures_total[2m])) > 0
         for: 5m
         labels:
           severity: critical
@@ -133,7 +133,7 @@ groups:
 
       - alert: ClusterStoreSlow
         expr: |
-          histogram_quantile(0.99, sum by (job, store, op, le) (rate(clusterkit_store_call_duration_seconds_bucket[5m]))) > 0.25
+          histogram_quantile(0.99, sum by (job, store, collection, op, le) (rate(clusterkit_store_call_duration_seconds_bucket[5m]))) > 0.25
         for: 10m
         labels:
           severity: warning
