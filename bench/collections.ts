@@ -12,6 +12,7 @@ import { setTimeout } from "node:timers/promises";
 import { parseArgs } from "node:util";
 import { packages } from "../tasks/runtimes.ts";
 import { help, parseOrExit, usage } from "../tasks/usage.ts";
+import type { Program } from "../tests/support/program.ts";
 import { commands } from "./commands.ts";
 import type { CallName } from "./data/collection_calls.ts";
 import { Members } from "./data/harness.ts";
@@ -69,7 +70,8 @@ async function cost(members: Members): Promise<void> {
 }
 
 async function memory(members: Members): Promise<void> {
-  const liveBytes = () => members.each((one) => one.call("liveBytes" as never) as Promise<number>);
+  const liveBytes = () =>
+    members.each((one) => (one as Program).call("liveBytes") as Promise<number>);
   const before = await liveBytes();
   await members.all[0]!.call("fillSmallSets", 100_000, 5);
   const addedBytes = Math.max(...(await liveBytes()).map((bytes, i) => bytes - before[i]!));

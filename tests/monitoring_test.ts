@@ -210,6 +210,7 @@ describe("alert rules and dashboards", { skip }, () => {
   it("name lists and sets as such", () => {
     const labels = { store: "x", collection: "sets", instance: "a" };
     const tests = [{
+      interval: "1m",
       input_series: [["bytes", 90], ["limit_bytes", 100]].map(([name, value]) => ({
         series: `clusterkit_store_${name}{store="x",collection="sets",instance="a"}`,
         values: `${value}+0x10`,

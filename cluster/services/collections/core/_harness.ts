@@ -48,7 +48,7 @@ export class TestPartition {
       ? { result: this.core.query(sent, this.now) }
       : this.core.call(sent, this.now, this.isFull);
     this.append(writes);
-    return result ?? "0";
+    return command.type === "add" ? result ?? "0" : result;
   }
 
   /** Deletes one slice of garbage, and returns its size. */

@@ -7,6 +7,7 @@ import { LIST, SET, TestPartition } from "./_harness.ts";
 import { encodeCommand, FAILURES, MAX_CALL_ITEMS, parseCommand, REMOVAL_PAGE } from "./commands.ts";
 import { Collections, MAX_OVERDRAFT } from "./partition.ts";
 import { headerKeyOf, itemPrefixOf, parseItemKey, placementKeyOf } from "./records.ts";
+import { ScoreIndex } from "./score_index.ts";
 
 const range = (count, from = 0) => Array.from({ length: count }, (_, i) => String(from + i));
 const optional = (value) => fc.option(value, { nil: undefined, freq: 2 });
@@ -215,6 +216,25 @@ describe("a set", () => {
     assertEquals(range(2).map(() => partition.run(SET, { type: "removeRange" })), ["4096", "76"]);
   });
 
+  it("continues a range after a row, in both directions and both forms", () => {
+    for (const count of [10, 300]) {
+      const partition = new TestPartition(), items = range(count, 100);
+      partition.run(SET, { type: "add", items, score: 1 });
+      for (const [i, item] of items.entries()) {
+        const next = (reverse) =>
+          JSON.parse(partition.run(SET, { type: "range", after: [item, 1], limit: 1, reverse }));
+        assertEquals([next(true)[0]?.[0], next(false)[0]?.[0]], [items[i - 1], items[i + 1]]);
+      }
+    }
+  });
+
+  it("keeps no empty block in its index", () => {
+    const index = new ScoreIndex(), rows = range(1_000).map((item) => [item, Number(item)]);
+    for (const row of rows) index.add(row);
+    for (const row of rows.slice(1)) index.delete(row);
+    assertEquals([index.takeBlock(), index.takeBlock()], [["0"], []]);
+  });
+
   it("is one entry while it is small, and grows only by a new item", () => {
     const partition = new TestPartition(), { entries } = partition.replica;
     const add = (items) => ({ type: "add", items, score: 1 });
@@ -321,6 +341,7 @@ describe("the decoders", () => {
     for (const text of ["p", "p1", "p\n1 2", "p-1 ", "p1.5 ", "p x", "p 9e15", "p \n", "a0 \nx"]) {
       assertEquals(parseCommand(text, "list"), undefined, text);
     }
+    assertEquals(parseCommand(`a0 \n${"x".repeat(1_024)}`, "set").type, "add");
     const long = `a0 \n${"x".repeat(1_025)}`;
     for (const text of ["a \nx", "a0 ", "aInfinity \nx", "a0 -1\nx", "a0\n x", long]) {
       assertEquals(parseCommand(text, "set"), undefined, text);
