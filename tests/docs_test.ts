@@ -175,6 +175,16 @@ const PROGRAMS = [
     },
   },
   {
+    page: "README.md",
+    name: "a request for an owner gets 503 until the node has joined",
+    blocks: ["node.routes()"],
+    test(code) {
+      const ask = `statuses.push((await fetch("http://127.0.0.1:3000/owner/ada")).status);\n`;
+      const program = code.replaceAll(/^await node\.(start|changeState)\(/gm, `${ask}$&`);
+      return run(`const statuses = [];${program}${ask}console.log(...statuses);`, /^503 503 200$/m);
+    },
+  },
+  {
     page: "docs/getting-started.md",
     name: "the server counts visits",
     on: "Node",
