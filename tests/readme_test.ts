@@ -28,6 +28,15 @@ describe("the manual", needs("read"), () => {
     }
   });
 
+  it("has at most 75,000 words, and moves none into the other pages", () => {
+    // Table bars and code count, as they do for `wc -w`.
+    const wordsOf = (pages) => pages.map(text).join(" ").match(/\S+/g).length;
+    const manual = wordsOf(pagesIn("docs/"));
+    const others = wordsOf(pagesIn("").filter((page) => !/^(docs\/|CHANGELOG\.md$)/.test(page)));
+    assert(manual <= 75_000, `docs/ has ${manual} words`);
+    assert(others < 22_000, `the other pages, without the changelog, have ${others} words`);
+  });
+
   it("links only to files and headings that exist", () => {
     const pages = pagesIn("");
     assert(pages.includes("docs/guides/store.md"));
