@@ -63,7 +63,13 @@ export function textOf(
       return waiting.obstacle;
     case "noMajority": {
       const { cluster, missing, replaced, newest } = waiting;
-      if (missing.length === 0) return `waits for cluster ${cluster} to elect a leader`;
+      if (missing.length === 0) {
+        const election = `waits for cluster ${cluster} to elect a leader`;
+        // A voter whose directory is from before it got its vote never campaigns.
+        return isEarly
+          ? election
+          : `${election}; if that lasts after a directory was restored: recover() on one member, with the newest state: ${newest}`;
+      }
       const causes = missing.flatMap(([, addr]) => rejections.get(addr) ?? []);
       if (causes.length > 0) {
         return `waits for cluster ${cluster}, which has no majority: ${causes.join("; ")}`;

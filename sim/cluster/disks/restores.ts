@@ -13,6 +13,9 @@ import type { Site } from "./site.ts";
 import { boot, restartAgain, restartSome, shuffled, stopAll, STOPS } from "./steps.ts";
 import { storedValues } from "./stored_values.ts";
 
+/** What health must name in a cluster that does not recover by itself. */
+const REMEDY = /recover\(\)|runbook|[Rr]emove/;
+
 /** Ends a run whose members form no single cluster again. Their snapshots are of other members, or a majority has forgotten its votes. */
 export class NeedsOperator extends Error {}
 
@@ -60,7 +63,10 @@ export async function restoreSeveral(site: Site): Promise<void> {
     await restartAgain(site);
   });
   await site.settle("from several restored directories").catch((error) => {
-    throw mustRecover ? error : new NeedsOperator();
+    const isAdvised = [...world.living.values()].some(({ cluster }) =>
+      cluster.health.reasons.some((reason) => REMEDY.test(reason))
+    );
+    throw mustRecover || !isAdvised ? error : new NeedsOperator();
   });
   if (!older.mayBeSplit) return;
   older.mayBeSplit = false;
