@@ -256,6 +256,22 @@ export class PartitionLeader implements PartitionData {
     });
   }
 
+  /**
+   * Has the partition's next leader appointed above an epoch that has fenced a follower. If that epoch
+   * is of another history, the state would never replace this leader by itself.
+   */
+  outrank(epoch: number): void {
+    const { context, assignments } = this.#host;
+    const isCurrent = () => this.#host.epochOf(this.#partition) === this.epoch;
+    if (this.core.isClosed || !isCurrent() || !hasFeature(assignments.state, "timelines")) return;
+    context.propose({ type: "advance", past: epoch })
+      .then(
+        () => isCurrent() && context.leaderships.resign(this.#partition),
+        () => {/* The member has closed. */},
+      )
+      .catch(context.fail);
+  }
+
   /** Sends and syncs what was appended. */
   flush(): void {
     this.#isFlushDue = false;
@@ -397,6 +413,7 @@ class AppendCallback implements Callback<ReplicaResponse> {
 
   resolve(response: ReplicaResponse | undefined): void {
     if (this.#round !== undefined) this.#rounds.answered(this.#round);
+    if (response?.type === "fenced") this.#leader.outrank(response.epoch);
     this.#leader.replicationStep({ type: "response", append: this.#append, response });
   }
 

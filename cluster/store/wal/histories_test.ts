@@ -1,6 +1,7 @@
 // @ts-nocheck: test code
 import { assert, assertEquals } from "@std/assert";
 import { describe, it } from "node:test";
+import { VERSIONS_PER_SECOND } from "../../coordination/core/versions.ts";
 import { range } from "../_harness.ts";
 import { Replicas } from "../server/replicas.ts";
 import { runtimeOf, withDisks } from "./_harness.ts";
@@ -113,6 +114,20 @@ describe("a replica that was cut off while its peers went back in time", () => {
     const saved = await entriesIn(disks.get("c"), "aside/data-1");
     assertEquals(saved.map(([, value]) => value), all("paid"));
   });
+});
+
+describe("a follower that a leader of another history has fenced", () => {
+  for (const ahead of [100, 1_000 * VERSIONS_PER_SECOND]) {
+    it(`gets a leader above that epoch, if it is ${ahead} ahead`, async () => {
+      const { members: [a, ...others] } = await three({ partitions: 1 });
+      const follower = [a, ...others].find((one) => !one.isLeader(0));
+      const { replica } = runtimeOf(follower).persistence.replicas.get(0);
+      const foreign = replica.epoch + ahead;
+      replica.fence(foreign);
+      await write(a, "paid");
+      assertEquals([await read(follower), replica.epoch > foreign], [all("paid"), true]);
+    });
+  }
 });
 
 describe("a member that starts after its eviction", () => {
