@@ -4,10 +4,19 @@ import fc from "fast-check";
 import { describe, it } from "node:test";
 import { operation } from "../../../store/core/operation.ts";
 import { LIST, SET, TestPartition } from "./_harness.ts";
-import { encodeCommand, FAILURES, MAX_CALL_ITEMS, parseCommand, REMOVAL_PAGE } from "./commands.ts";
+import {
+  encodeCommand,
+  FAILURES,
+  isQuery,
+  MAX_CALL_ITEMS,
+  parseCommand,
+  REMOVAL_PAGE,
+} from "./commands.ts";
+import { growthOfPush, InlineList } from "./list.ts";
 import { Collections, MAX_OVERDRAFT } from "./partition.ts";
 import { headerKeyOf, itemPrefixOf, parseItemKey, placementKeyOf } from "./records.ts";
 import { ScoreIndex } from "./score_index.ts";
+import { SetBody } from "./set.ts";
 
 const range = (count, from = 0) => Array.from({ length: count }, (_, i) => String(from + i));
 const optional = (value) => fc.option(value, { nil: undefined, freq: 2 });
@@ -106,6 +115,27 @@ describe("a list", () => {
       partition.sweep();
     }
     assertEquals([partition.sweep(), partition.replica.entries.size], [0, 396]);
+  });
+
+  it("writes its header only while a drop's garbage is stored", () => {
+    const partition = new TestPartition();
+    const shift = () => {
+      const { text } = partition.tail.get(LIST);
+      partition.run(LIST, { type: "shift", count: 1 });
+      return partition.tail.get(LIST).text !== text;
+    };
+    partition.run(LIST, { type: "push", items: range(1_000) });
+    assertEquals([shift(), shift()], [false, false]);
+    partition.run(LIST, { type: "drop", count: 600 });
+    assertEquals(shift(), true);
+    while (partition.sweep() > 0);
+    assertEquals([shift(), shift()], [false, false]);
+  });
+
+  it("counts only the items of a capped push that stay as its growth", () => {
+    const list = new InlineList("[1,\n22]");
+    const growth = (items) => growthOfPush(list, { type: "push", items, maxLength: 2 });
+    assertEquals([growth(["333"]), growth(["55555", "333", "4444"]), growth([])], [2, 4, 0]);
   });
 
   it("shifts at most 1 MiB but at least one item, and refuses a range beyond 4 MiB", () => {
@@ -228,9 +258,18 @@ describe("a set", () => {
     }
   });
 
-  it("keeps no empty block in its index", () => {
+  it("has garbage from its deletion until that is taken", () => {
+    const body = new SetBody({ headerKey: SET, body: 1, read: () => null });
+    body.load("a", "0");
+    assertEquals(body.hasGarbage, false);
+    body.isDeleted = true;
+    assertEquals([body.hasGarbage, body.takeGarbage().length, body.hasGarbage], [true, 1, false]);
+  });
+
+  it("indexes a row once, and keeps no empty block", () => {
     const index = new ScoreIndex(), rows = range(1_000).map((item) => [item, Number(item)]);
-    for (const row of rows) index.add(row);
+    for (const row of [...rows, ...rows]) index.add(row);
+    assertEquals(index.size, rows.length);
     for (const row of rows.slice(1)) index.delete(row);
     assertEquals([index.takeBlock(), index.takeBlock()], [["0"], []]);
   });
@@ -246,6 +285,11 @@ describe("a set", () => {
     ], [1, false, true]);
     partition.run(SET, add(["x"]));
     assertEquals(entries.size, 34);
+    for (const [length, addedEntries] of [[1_016, 1], [1_017, 2]]) {
+      const { size } = entries;
+      partition.run(SET + length, add(["x".repeat(length)]));
+      assertEquals(entries.size - size, addedEntries);
+    }
   });
 });
 
@@ -326,6 +370,12 @@ describe("the decoders", () => {
     for (const rest of ["i", "i1", "i1 ", "i1 2 a", "ix 0 ", "i1 -1 a", "x"]) {
       assertEquals(placementKeyOf(`\x01set:s\0${rest}`), undefined);
     }
+  });
+
+  it("take only the commands that change nothing for queries", () => {
+    const reads = ["size", "slice", "score", "range"];
+    const writes = "push shift drop add remove removeRange take touch delete".split(" ");
+    assertEquals([...reads, ...writes].filter(isQuery), reads);
   });
 
   it("read the compact commands as they were written", () => {
