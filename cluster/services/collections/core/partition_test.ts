@@ -2,7 +2,7 @@
 import { assert, assertEquals } from "@std/assert";
 import fc from "fast-check";
 import { describe, it } from "node:test";
-import { operation } from "../../../store/core/operation.ts";
+import { MAX_TTL_MS, operation } from "../../../store/core/operation.ts";
 import { LIST, SET, TestPartition } from "./_harness.ts";
 import {
   encodeCommand,
@@ -136,6 +136,7 @@ describe("a list", () => {
     const list = new InlineList("[1,\n22]");
     const growth = (items) => growthOfPush(list, { type: "push", items, maxLength: 2 });
     assertEquals([growth(["333"]), growth(["55555", "333", "4444"]), growth([])], [2, 4, 0]);
+    assertEquals(growthOfPush(list, { type: "push", items: [] }), 0);
   });
 
   it("shifts at most 1 MiB but at least one item, and refuses a range beyond 4 MiB", () => {
@@ -392,6 +393,7 @@ describe("the decoders", () => {
       assertEquals(parseCommand(text, "list"), undefined, text);
     }
     assertEquals(parseCommand(`a0 \n${"x".repeat(1_024)}`, "set").type, "add");
+    assertEquals(parseCommand(`p ${MAX_TTL_MS}`, "list").ttlMs, MAX_TTL_MS);
     const long = `a0 \n${"x".repeat(1_025)}`;
     for (const text of ["a \nx", "a0 ", "aInfinity \nx", "a0 -1\nx", "a0\n x", long]) {
       assertEquals(parseCommand(text, "set"), undefined, text);
