@@ -24,14 +24,14 @@ import { startCopies } from "../tests/support/app/copies.ts";
 import { Crowd } from "../tests/support/app/crowd.ts";
 import { soak } from "./app/soak.ts";
 import { CALLERS, Visitors } from "../tests/support/app/visitors.ts";
+import { closedLoop } from "../tests/support/load.ts";
 import { installedProjects, releasesNamed } from "./installed.ts";
-import { closedLoop } from "./objects/load.ts";
-import { installPeers } from "./objects/peers/packages.ts";
 import { endProgramsAtExit } from "../tests/support/program.ts";
 import { startRedis, type TestRedis } from "../tests/support/redis.ts";
-import { head, MIB, row, sum, timed } from "./objects/table.ts";
 import { alternate } from "./slices.ts";
 import type { Usage } from "../tests/support/remote.ts";
+import { installPeers } from "./redis_packages/packages.ts";
+import { head, MIB, row, sum, timed } from "./table.ts";
 
 help(import.meta.url);
 await packages();

@@ -14,12 +14,12 @@ import { help, usage } from "../tasks/usage.ts";
 import { Connection } from "../tests/support/app/connection.ts";
 import { startCopies } from "../tests/support/app/copies.ts";
 import { Crowd } from "../tests/support/app/crowd.ts";
+import { closedLoop, type Timing } from "../tests/support/load.ts";
 import { endProgramsAtExit } from "../tests/support/program.ts";
 import { startRedis } from "../tests/support/redis.ts";
 import { installedProjects } from "./installed.ts";
-import { closedLoop, type Timing } from "./objects/load.ts";
-import { head, row } from "./objects/table.ts";
 import { alternate } from "./slices.ts";
+import { head, row } from "./table.ts";
 
 const RUNTIMES = ["deno", "bun", "node"];
 const SLICE_MS = 400;

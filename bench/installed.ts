@@ -16,10 +16,10 @@ const PROGRAMS = [
   "bench/bullmq/process.ts",
   "bench/data/load.ts",
   "bench/data/writer.ts",
-  "bench/objects/load.ts",
   "bench/requests/copy.ts",
   "tests/support/app/copy.ts",
   "tests/support/garbage.ts",
+  "tests/support/load.ts",
   "tests/support/program.ts",
   "tests/support/remote.ts",
 ];

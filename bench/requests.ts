@@ -20,12 +20,12 @@ import { help, integerFlag, parseOrExit, usage } from "../tasks/usage.ts";
 import { Connection } from "../tests/support/app/connection.ts";
 import { startCopies } from "../tests/support/app/copies.ts";
 import { Crowd } from "../tests/support/app/crowd.ts";
+import { closedLoop } from "../tests/support/load.ts";
 import { endProgramsAtExit } from "../tests/support/program.ts";
 import { startRedis } from "../tests/support/redis.ts";
 import { installedProjects, releasesNamed } from "./installed.ts";
-import { closedLoop } from "./objects/load.ts";
-import { head, row, timed } from "./objects/table.ts";
 import { alternate, startedTogether } from "./slices.ts";
+import { head, row, timed } from "./table.ts";
 
 const ACTION = "measure requests";
 const COPIES = 3;

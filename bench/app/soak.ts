@@ -5,11 +5,11 @@
  */
 import { setTimeout as delay } from "node:timers/promises";
 import { median } from "../../kit/pure/median.ts";
-import { closedLoop } from "../objects/load.ts";
-import { head, MIB, row } from "../objects/table.ts";
 import type { Copies } from "../../tests/support/app/copies.ts";
 import { CALLERS, type Visitors } from "../../tests/support/app/visitors.ts";
+import { closedLoop } from "../../tests/support/load.ts";
 import type { Usage } from "../../tests/support/remote.ts";
+import { head, MIB, row } from "../table.ts";
 
 const SAMPLES = 30;
 const REQUESTS_PER_SECOND = 600;

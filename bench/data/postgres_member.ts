@@ -12,7 +12,7 @@ export const functions = {
   async join(connectionString: string, secret: string = ""): Promise<void> {
     pool = new pg.Pool({ connectionString, max: 13 });
     const coordination = postgres({ pool, persist: true });
-    const options = { name: `m${process.pid}`, clusterName: "bench", coordination };
+    const options = { name: `member-${process.pid}`, clusterName: "bench", coordination };
     await member.join({ port: 0, seeds: [], options, ...secret && { secret } });
   },
   settled: member.settled,

@@ -3,7 +3,7 @@ import { setTimeout } from "node:timers/promises";
 import { freePorts } from "../../tests/_free_ports.ts";
 import { startRedis } from "../../tests/support/redis.ts";
 import { type Remote, startRemote } from "../../tests/support/remote.ts";
-import { installPeers } from "../objects/peers/packages.ts";
+import { installPeers } from "../redis_packages/packages.ts";
 import type { Bench, Rows } from "./harness.ts";
 import type { functions } from "./queue_process.ts";
 

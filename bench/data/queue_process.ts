@@ -3,7 +3,7 @@ import { createClient } from "../../cluster/client/mod.ts";
 import { type Queue, queue } from "../../cluster/services/messaging.ts";
 import { serveCalls } from "../../tests/support/remote.ts";
 import { cluster, member } from "../../tests/support/store_member.ts";
-import { requirePeer } from "../objects/peers/packages.ts";
+import { requirePeer } from "../redis_packages/packages.ts";
 import { VALUE } from "./load.ts";
 
 const DATA = { sentMs: 0, text: VALUE };

@@ -1,7 +1,7 @@
 import { freePorts } from "../../tests/_free_ports.ts";
 import { startRedis } from "../../tests/support/redis.ts";
 import { type Remote, startRemote } from "../../tests/support/remote.ts";
-import { installPeers } from "../objects/peers/packages.ts";
+import { installPeers } from "../redis_packages/packages.ts";
 import { type Bench, type Rows, together, WARM_MS } from "./harness.ts";
 import { httpConnection } from "./http_connection.ts";
 import { flatOut } from "./load.ts";

@@ -1,7 +1,7 @@
 /** An application that mostly reads: from its own member, or from Redis through ioredis with automatic pipelining. */
 import { serveCalls } from "../../tests/support/remote.ts";
 import { cluster, member } from "../../tests/support/store_member.ts";
-import { requirePeer } from "../objects/peers/packages.ts";
+import { requirePeer } from "../redis_packages/packages.ts";
 import { flatOut, KEYS, VALUE } from "./load.ts";
 import { type Backend, serveSessionRoute } from "./session_route.ts";
 

@@ -6,8 +6,8 @@
  */
 import process from "node:process";
 import { Hono } from "hono";
+import { closedLoop } from "../../tests/support/load.ts";
 import { serveCalls } from "../../tests/support/remote.ts";
-import { closedLoop } from "../objects/load.ts";
 
 const LIMIT = 100;
 /** Visitors share this many stored sessions and pages. */

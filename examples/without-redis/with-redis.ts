@@ -1,7 +1,7 @@
 // The same application on Redis, for comparison. `deno task bench:app` installs these packages, apart
 // from the repository's own, and runs it.
 import process from "node:process";
-import { requirePeer as require } from "../../bench/objects/peers/packages.ts";
+import { requirePeer as require } from "../../bench/redis_packages/packages.ts";
 import { serve } from "./app.ts";
 
 const { default: KeyvRedis } = require("@keyv/redis");

@@ -1,8 +1,8 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { Streams } from "../../../kit/pure/prng.ts";
+import { http } from "../../../tests/support/load.ts";
 import { Fleet } from "./fleet.ts";
 import { JOURNAL_KEEPS } from "./kinds.ts";
-import { http } from "../../../bench/objects/load.ts";
 import { eventually } from "../../../tests/support/program.ts";
 
 const JOURNALS = 8;

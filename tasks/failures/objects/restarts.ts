@@ -1,6 +1,6 @@
 import { setTimeout as delay } from "node:timers/promises";
+import { forEachBelow, http, openLoop, timingOf } from "../../../tests/support/load.ts";
 import { Fleet } from "./fleet.ts";
-import { forEachBelow, http, openLoop, timingOf } from "../../../bench/objects/load.ts";
 import { eventually } from "../../../tests/support/program.ts";
 
 const KEYS = 200;
