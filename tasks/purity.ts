@@ -21,7 +21,7 @@ const PUBLISHED = new RegExp(
 const CLI = new RegExp(`(^|/)cli/${TEST}`);
 const ASSERTION_MODULES = /^(jsr:)?@std\/assert|^(node:)?assert(\/|$)/;
 const EDGES =
-  /(^|\/)(membership|transport|memconn|advertise|discovery|metrics|cluster(?!\/store\/core\/)|etcd|postgres|store(?!\/core\/)|jobs|client|migrate|cli|dashboard|objects|driver|engine|api|caller|worker|member)\/|(^|\/)kit\/(?!pure\/)/;
+  /(^|\/)(membership|transport|memconn|advertise|discovery|metrics|cluster(?!\/store\/core\/)|etcd|postgres|store(?!\/core\/)|jobs|client|migrate|cli|dashboard(?!\/core\/)|objects|driver|engine|api|caller|worker|member)\/|(^|\/)kit\/(?!pure\/)/;
 const GLOBALS = new Set([
   "Date",
   "performance",

@@ -31,6 +31,14 @@ if ("Deno" in globalThis) {
     });
   });
 
+  describe("an import of the dashboard by a core", () => {
+    it("is refused, unless it is of the dashboard's own core", () => {
+      const rulesOf = (path) =>
+        broken("raft/core/x.ts", `export * from "../../dashboard/${path}";`);
+      assertEquals([rulesOf("status.ts"), rulesOf("core/job_status.ts")], [["purity/core"], []]);
+    });
+  });
+
   describe("the purity of the cores", () => {
     const impure: Readonly<Record<string, string>> = {
       "a clock": "export const now = () => Date.now();",
