@@ -1,3 +1,4 @@
+// @ts-nocheck: test code
 /**
  * A TCP relay to a test's etcd or PostgreSQL on 127.0.0.1, which can drop traffic as a firewall does.
  *
