@@ -9,6 +9,7 @@
  * - `mixed`: default reads with 5 % writes, and a Hono route that reads twice, beside Redis.
  * - `queue-clients`: a queue whose workers are clients, beside BullMQ on Redis.
  * - `postgres-writes`: writes with `persist`, beside upserts.
+ * - `postgres-idle`: the traffic between idle members and PostgreSQL.
  *
  * In the first four, the sides take turns in slices of 400 ms until each has run for `--seconds`.
  *
@@ -22,7 +23,7 @@ import { commands } from "./commands.ts";
 import type { Bench, Rows } from "./data/harness.ts";
 import { encryption } from "./data/encryption.ts";
 import { mounted } from "./data/mounted.ts";
-import { postgresWrites } from "./data/postgres.ts";
+import { postgresIdle, postgresWrites } from "./data/postgres.ts";
 import { clientWorkers } from "./data/queue.ts";
 import { readMostly } from "./data/read_mostly.ts";
 import { writes } from "./data/writes.ts";
@@ -36,6 +37,7 @@ const parts = new Map<string, (bench: Bench) => Promise<Rows>>([
   ["mixed", readMostly],
   ["queue-clients", clientWorkers],
   ["postgres-writes", postgresWrites],
+  ["postgres-idle", postgresIdle],
 ]);
 
 help(import.meta.url);

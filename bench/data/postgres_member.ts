@@ -9,13 +9,14 @@ import { type Done, flatOut, VALUE } from "./load.ts";
 let pool: pg.Pool;
 
 export const functions = {
-  async join(connectionString: string): Promise<void> {
+  async join(connectionString: string, secret: string = ""): Promise<void> {
     pool = new pg.Pool({ connectionString, max: 13 });
     const coordination = postgres({ pool, persist: true });
     const options = { name: `member-${process.pid}`, clusterName: "bench", coordination };
-    await member.join({ port: 0, seeds: [], options });
+    await member.join({ port: 0, seeds: [], options, ...secret && { secret } });
   },
   settled: member.settled,
+  version: (): number => cluster.version,
   run(kind: "set" | "upsert", callers: number, ms: number): Promise<Done> {
     const store = cluster.store("load");
     const upsert =
@@ -28,6 +29,12 @@ export const functions = {
         upsert: (key: string) => pool.query(upsert, [key, VALUE]),
       }[kind],
     );
+  },
+  async fill(count: number): Promise<void> {
+    const store = cluster.store("load");
+    await Promise.all(Array.from({ length: 2_000 }, async () => {
+      while (count > 0) await store.set(`key:${--count}`, VALUE);
+    }));
   },
   /** The sum of the samples whose line matches. */
   async metric(pattern: string): Promise<number> {

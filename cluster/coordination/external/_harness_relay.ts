@@ -1,4 +1,3 @@
-// @ts-nocheck: test code
 /**
  * A TCP relay to a test's etcd or PostgreSQL on 127.0.0.1, which can drop traffic as a firewall does.
  *
@@ -15,6 +14,8 @@ export class Relay {
   accepted: number = 0;
   /** The bytes forwarded so far, to the service and from it. */
   readonly bytes: { up: number; down: number } = { up: 0, down: 0 };
+  /** The number of chunks forwarded so far. Each took at least one packet. */
+  chunks: number = 0;
   /** Whether new connections are silent, permanently. */
   isPartitioned: boolean = false;
   /** How many bytes of a client's chunk to forward. After a truncated one, the connection is silent. */
@@ -52,6 +53,7 @@ export class Relay {
         if (this.#silent.has(near)) return;
         const length = from === near ? this.passes(chunk) : chunk.length;
         this.bytes[from === near ? "up" : "down"] += length;
+        this.chunks++;
         to.write(chunk.subarray(0, length));
         if (length < chunk.length) this.#silent.add(near);
       });
