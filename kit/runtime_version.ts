@@ -23,6 +23,8 @@ const BROKEN_ON_DENO = {
   // A response of `node:https` that breaks is an uncaught error. Other clients use `fetch` instead.
   "a client's 'tls' with 'serverName', a proxy or no verification": ["0.0.0", "2.7.12"],
   "PostgreSQL over TLS": ["2.7.12", "2.7.12"],
+  // Direct streams were not tried with `useUserBuffer()` there, and do without it.
+  "reading into a buffer": ["0.0.0", "2.9.5"],
 } as const;
 
 type Versions = Readonly<Record<string, string | undefined>>;

@@ -52,7 +52,7 @@ export const nextTurn: (act: () => void) => void = "Deno" in globalThis
 
 function nextPolledTurn(act: () => void): void {
   acts.push(act);
-  if (turn === 0) detached(resume);
+  if (turn === 0) resume();
 }
 
 function resume(): void {
@@ -66,7 +66,7 @@ function runActs(): void {
   const due = acts;
   acts = [];
   turn = 0;
-  for (const act of due) act();
+  detached(() => due.forEach((act) => act()));
 }
 
 function scheduleTurn(): void {
@@ -79,7 +79,12 @@ function scheduleTurn(): void {
 /** Runs after the turn's actions and their microtasks. */
 function endTurn(): void {
   if (acts.length === 0) turn = 0;
-  else if (turn % TURNS_PER_POLL === 0) resume();
+  else detached(continueTurns);
+}
+
+/** The first turn has one action, in its caller's context. Later ones must not inherit that. */
+function continueTurns(): void {
+  if (turn % TURNS_PER_POLL === 0) resume();
   else if (performance.now() - polledMs < (turn < FREE_TURNS ? MAX_FREE_MS : MAX_BUSY_MS)) {
     scheduleTurn();
   } else setTimeout(resume, 0);

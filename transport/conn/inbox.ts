@@ -5,11 +5,18 @@
  */
 
 import { handshakeTimeout } from "../../kit/scheduling/system_timeouts.ts";
+import type { Consumer } from "./consume.ts";
 
 /** Options of {@link Inbox}. */
 export interface InboxOptions {
   /** Called after a read frees buffer space. */
   readonly onTaken?: () => void;
+}
+
+interface Reader {
+  resolve(bytes: Uint8Array | undefined): void;
+  reject(error: unknown): void;
+  readonly consume: Consumer | undefined;
 }
 
 /** A receive buffer with a single reader. */
@@ -20,9 +27,7 @@ export class Inbox {
   #done: { readonly error: Error | undefined } | undefined;
   #expired = false;
   #cancelTimer: (() => void) | undefined;
-  #reader:
-    | { resolve: (bytes: Uint8Array | undefined) => void; reject: (error: unknown) => void }
-    | undefined;
+  #reader: Reader | undefined;
 
   constructor({ onTaken }: InboxOptions = {}) {
     this.#onTaken = onTaken;
@@ -41,6 +46,8 @@ export class Inbox {
   /** Takes ownership of a chunk. Empty chunks and chunks after the end are ignored. */
   push(bytes: Uint8Array): void {
     if (this.#done !== undefined || bytes.length === 0) return;
+    // A read is pending only while no chunk waits, so this keeps the order.
+    if (this.#reader?.consume !== undefined) return this.#reader.consume(bytes);
     this.#chunks.push(bytes);
     this.#bufferedBytes += bytes.length;
     this.#serve();
@@ -72,13 +79,13 @@ export class Inbox {
     this.#serve();
   }
 
-  /** The next chunk, or `undefined` at the end. */
-  read(): Promise<Uint8Array | undefined> {
+  /** The next chunk, or `undefined` at the end. If no chunk waits, `consume` gets all that arrive. */
+  read(consume?: Consumer): Promise<Uint8Array | undefined> {
     if (this.#reader !== undefined) {
       return Promise.reject(new Error("Cannot read as another read is in progress"));
     }
     return new Promise((resolve, reject) => {
-      this.#reader = { resolve, reject };
+      this.#reader = { resolve, reject, consume };
       this.#serve();
     });
   }

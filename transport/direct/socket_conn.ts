@@ -1,11 +1,13 @@
 import type { Socket } from "node:net";
 import { unref } from "../../kit/scheduling/system_timeouts.ts";
+import { type ConsumableConn, type Consumer, WRITTEN } from "../conn/consume.ts";
 import { Inbox } from "../conn/inbox.ts";
 import { DATA, encodeRecord, PADDING, PROGRESS, RecordReader } from "../conn/records.ts";
 import { LINGER_MS } from "../http2/protocol.ts";
 import { ACK_DELAY_MS, DelayedAck } from "../liveness/delayed_ack.ts";
 import type { LivenessMonitor, Watch } from "../liveness/monitor.ts";
-import { type Conn, ConnResetError } from "../transport.ts";
+import { ConnResetError } from "../transport.ts";
+import { BareSocket } from "./bare_socket.ts";
 
 const READ_AHEAD_BYTES = 256 * 1024;
 /** Beyond this size, a second write for the header costs less than a copy. */
@@ -13,16 +15,16 @@ const MAX_COPIED_BYTES = 32 * 1024;
 const MAX_RECORD_BYTES = 0xff_ffff;
 const PING = Uint8Array.of(PROGRESS, 0, 0, 0);
 const ACK = Uint8Array.of(PADDING);
-const WRITTEN = Promise.resolve();
 
 /**
- * A {@link Conn} over a dedicated socket. An abort may look like a clean end to the peer; RPC
+ * A connection over a dedicated socket. An abort may look like a clean end to the peer; RPC
  * treats both alike.
  */
-export class SocketConn implements Conn {
+export class SocketConn implements ConsumableConn {
   readonly remoteAddr: string;
   readonly #socket: Socket;
   readonly #inbox: Inbox = new Inbox({ onTaken: () => this.#resume() });
+  #bare: BareSocket | undefined;
   #records: RecordReader | undefined;
   /** At the dialler's end. */
   #watch: Watch | undefined;
@@ -34,21 +36,11 @@ export class SocketConn implements Conn {
   constructor(socket: Socket, remoteAddr: string) {
     this.remoteAddr = remoteAddr;
     this.#socket = socket;
-    const lost = (cause: unknown) =>
-      this.#fail(new ConnResetError("The connection was lost", { cause }));
     socket.setNoDelay(true);
     socket.on("end", () => (this.#watch?.stop(), this.#inbox.end()));
-    socket.on("error", lost).on("close", lost);
-    socket.on("drain", () => {
-      this.#drained?.resolve();
-      this.#drained = undefined;
-    });
+    socket.on("error", this.#lost).on("close", this.#lost).on("drain", this.#onDrain);
     socket.on("data", ({ buffer, byteOffset, length }: Uint8Array) => {
-      try {
-        this.#receive(new Uint8Array(buffer, byteOffset, length));
-      } catch (error) {
-        lost(error);
-      }
+      this.#onRead(new Uint8Array(buffer, byteOffset, length));
     });
     socket.resume();
   }
@@ -59,19 +51,20 @@ export class SocketConn implements Conn {
    * @param monitor Watches the dialler's end. The acceptor's end has none.
    */
   useRecords(monitor?: LivenessMonitor): void {
+    this.#bare = BareSocket.of(this.#socket, this.#onRead, this.#onDrain);
     this.#records = new RecordReader({
       data: (bytes) => this.#inbox.push(bytes),
       control: () => this.#acknowledge(),
-    }, { copies: false });
+    }, { copies: this.#bare !== undefined });
     if (monitor === undefined) this.#ack = new DelayedAck();
     this.#watch = monitor?.watch(this.remoteAddr, {
-      ping: () => void (this.#socket.writable && this.#socket.write(PING)),
+      ping: () => void (this.#socket.writable && this.#send(PING)),
       replace: (error) => this.#fail(error),
     });
   }
 
-  read(): Promise<Uint8Array | undefined> {
-    return this.#inbox.read();
+  read(consume?: Consumer): Promise<Uint8Array | undefined> {
+    return this.#inbox.read(consume);
   }
 
   /** The bytes must never change. */
@@ -109,16 +102,35 @@ export class SocketConn implements Conn {
     return this.close();
   }
 
+  readonly #lost = (cause: unknown): void =>
+    this.#fail(new ConnResetError("The connection was lost", { cause }));
+
+  readonly #onDrain = (): void => {
+    this.#drained?.resolve();
+    this.#drained = undefined;
+  };
+
+  readonly #onRead = (chunk: Uint8Array): void => {
+    try {
+      this.#receive(chunk);
+    } catch (error) {
+      this.#lost(error);
+    }
+  };
+
+  #send(bytes: Uint8Array): boolean {
+    return (this.#bare ?? this.#socket).write(bytes);
+  }
+
   #writeRecords(bytes: Uint8Array): boolean {
-    const socket = this.#socket;
     if (bytes.length <= MAX_COPIED_BYTES) {
-      return socket.write(encodeRecord(DATA, bytes.length, bytes));
+      return this.#send(encodeRecord(DATA, bytes.length, bytes));
     }
     let hasRoom = true;
     for (let at = 0; at < bytes.length; at += MAX_RECORD_BYTES) {
       const part = bytes.subarray(at, at + MAX_RECORD_BYTES);
-      socket.write(encodeRecord(DATA, part.length));
-      hasRoom = socket.write(part);
+      this.#send(encodeRecord(DATA, part.length));
+      hasRoom = this.#send(part);
     }
     return hasRoom;
   }
@@ -135,7 +147,8 @@ export class SocketConn implements Conn {
 
   #acknowledge(): void {
     const socket = this.#socket;
-    if (this.#ack && socket.writable && socket.writableLength === 0) socket.write(ACK);
+    const isFlushed = this.#bare?.isFlushed ?? socket.writableLength === 0;
+    if (this.#ack && socket.writable && isFlushed) this.#send(ACK);
   }
 
   /** A paused socket delivers no pings or acknowledgements, but a slow reader is no stall. */

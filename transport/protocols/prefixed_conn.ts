@@ -3,12 +3,13 @@
  *
  * @module
  */
+import type { ConsumableConn, Consumer } from "../conn/consume.ts";
 import type { Conn } from "../transport.ts";
 
 /** Replays the bytes already read, then continues with the stream. */
-export class PrefixedConn implements Conn {
+export class PrefixedConn implements ConsumableConn {
   readonly remoteAddr: string;
-  readonly #conn: Conn;
+  readonly #conn: ConsumableConn;
   readonly #onDone: () => void;
   #first: Uint8Array | undefined;
 
@@ -20,9 +21,9 @@ export class PrefixedConn implements Conn {
     this.remoteAddr = conn.remoteAddr;
   }
 
-  read(): Promise<Uint8Array | undefined> {
+  read(consume?: Consumer): Promise<Uint8Array | undefined> {
     const first = this.#first;
-    if (first === undefined) return this.#conn.read();
+    if (first === undefined) return this.#conn.read(consume);
     this.#first = undefined;
     return Promise.resolve(first);
   }

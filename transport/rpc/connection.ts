@@ -3,6 +3,7 @@ import type { Clock } from "../../kit/clock.ts";
 import { type Faults, runStep, unclaimedAssertionSince } from "../../kit/faults.ts";
 import { InvariantError, latestFailedAssertion } from "../../kit/pure/assert.ts";
 import { Queue } from "../../kit/pure/queue.ts";
+import type { ConsumableConn } from "../conn/consume.ts";
 import { NotServedError } from "../protocols/negotiation.ts";
 import type { Conn } from "../transport.ts";
 import { type Codec, Reader, Writer } from "./encoding.ts";
@@ -211,23 +212,28 @@ export class Connection {
     if (!this.isClosed) this.#writer.flush();
   };
 
-  async #read(conn: Conn): Promise<void> {
-    for (let chunk = await conn.read(); chunk !== undefined; chunk = await conn.read()) {
-      this.#quietTicks = 0;
-      const before = latestFailedAssertion();
-      try {
-        this.#reader.push(chunk, this.#receive);
-      } catch (error) {
-        // No input can fail an assertion. Any other error may be the peer's.
-        if (error instanceof InvariantError) this.#fail(error);
-        else this.#options.onError(error, this.#peer);
-        return this.close(error);
-      }
-      const assertion = unclaimedAssertionSince(before);
-      if (assertion !== undefined) this.#fail(assertion);
+  async #read(conn: ConsumableConn): Promise<void> {
+    for (let chunk; !this.isClosed && (chunk = await conn.read(this.#consume)) !== undefined;) {
+      this.#consume(chunk);
     }
     this.close();
   }
+
+  readonly #consume = (chunk: Uint8Array): void => {
+    if (this.isClosed) return;
+    this.#quietTicks = 0;
+    const before = latestFailedAssertion();
+    try {
+      this.#reader.push(chunk, this.#receive);
+    } catch (error) {
+      // No input can fail an assertion. Any other error may be the peer's.
+      if (error instanceof InvariantError) this.#fail(error);
+      else this.#options.onError(error, this.#peer);
+      return this.close(error);
+    }
+    const assertion = unclaimedAssertionSince(before);
+    if (assertion !== undefined) this.#fail(assertion);
+  };
 
   readonly #receive = (): void => {
     if (this.isClosed || this.#isHalted) return;

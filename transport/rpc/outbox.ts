@@ -1,5 +1,6 @@
 import { microtask } from "../../kit/scheduling/microtask.ts";
 import { joined } from "../../transport/_joined.ts";
+import { WRITTEN } from "../conn/consume.ts";
 import type { Conn } from "../../transport/transport.ts";
 
 const BACKLOG_BYTES = 32 * 1024 * 1024;
@@ -40,7 +41,7 @@ export class Outbox {
       frame = new Uint8Array(last.buffer, last.byteOffset, last.length + frame.length);
     }
     this.#frames.push(frame);
-    if (!this.#isWriting) void this.#write();
+    if (!this.#isWriting) this.#schedule();
   }
 
   /** Writes without waiting for a microtask, which an exiting process never runs. */
@@ -51,22 +52,37 @@ export class Outbox {
     this.#connected.write(bytes).catch(this.#failed);
   }
 
-  async #write(): Promise<void> {
+  /** Writes in a microtask, so that all flushes of this one leave together. */
+  #schedule(): void {
     this.#isWriting = true;
-    try {
-      const conn = this.#connected = await this.#conn;
-      while (this.#frames.length > 0) {
-        const frames = this.#frames;
-        this.#frames = [];
-        const bytes = frames.length === 1 ? frames[0]! : joined(frames);
-        const { length } = bytes;
-        await conn.write(bytes);
-        if (this.#unwrittenBytes <= MAX_UNWRITTEN_BYTES) this.#unwrittenBytes -= length;
-      }
-    } catch (error) {
-      this.#failed(error);
-    } finally {
-      this.#isWriting = false;
-    }
+    this.#conn.then(this.#write, this.#stop);
   }
+
+  readonly #write = (conn: Conn): void => {
+    this.#connected = conn;
+    try {
+      while (this.#frames.length > 0) {
+        const bytes = joined(this.#frames);
+        const { length } = bytes;
+        this.#frames = [];
+        const written = conn.write(bytes);
+        if (written !== WRITTEN) {
+          return void written.then(() => (this.#count(length), this.#write(conn)), this.#stop);
+        }
+        this.#count(length);
+      }
+      this.#isWriting = false;
+    } catch (error) {
+      this.#stop(error);
+    }
+  };
+
+  #count(writtenBytes: number): void {
+    if (this.#unwrittenBytes <= MAX_UNWRITTEN_BYTES) this.#unwrittenBytes -= writtenBytes;
+  }
+
+  readonly #stop = (error: unknown): void => {
+    this.#failed(error);
+    this.#isWriting = false;
+  };
 }

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import type { KeyObject } from "node:crypto";
 import { nodeCrypto } from "../../kit/node_crypto.ts";
 import { joined } from "../_joined.ts";
 
@@ -12,6 +13,8 @@ export type CipherName = "AESGCM" | "ChaChaPoly";
 export const TAG_BYTES = 16;
 
 const ALGORITHMS = { AESGCM: "aes-256-gcm", ChaChaPoly: "chacha20-poly1305" } as const;
+
+const IS_NODE = !("Deno" in globalThis || "Bun" in globalThis);
 
 let hasChaCha: boolean | undefined;
 
@@ -31,8 +34,8 @@ export function supportsChaChaPoly(): boolean {
 export class CipherState {
   readonly #name: CipherName;
   readonly #algorithm: "aes-256-gcm";
-  /** On Deno, a `KeyObject` or any cipher option makes a small message up to 40 % dearer. */
-  readonly #key: Uint8Array;
+  /** A `KeyObject` saves a tenth of a small message's cost on Node. On Deno it adds up to 40 %, as any cipher option does. */
+  readonly #key: Uint8Array | KeyObject;
   readonly #crypto = nodeCrypto();
   readonly #nonce = new Uint8Array(12);
   readonly #nonceView = new DataView(this.#nonce.buffer);
@@ -41,7 +44,7 @@ export class CipherState {
   constructor(name: CipherName, key: Uint8Array) {
     this.#name = name;
     this.#algorithm = ALGORITHMS[name] as "aes-256-gcm";
-    this.#key = key;
+    this.#key = IS_NODE ? this.#crypto.createSecretKey(key) : key;
   }
 
   /** Writes the ciphertext and its tag to `target`, from `offset` on. */
@@ -50,7 +53,8 @@ export class CipherState {
     if (associated !== undefined) cipher.setAAD(associated);
     const head = cipher.update(plain);
     target.set(head, offset);
-    target.set(cipher.final(), offset + head.length);
+    const tail = cipher.final();
+    if (tail.length > 0) target.set(tail, offset + head.length);
     target.set(cipher.getAuthTag(), offset + plain.length);
   }
 

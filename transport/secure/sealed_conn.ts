@@ -1,15 +1,17 @@
+import type { ConsumableConn, Consumer } from "../conn/consume.ts";
 import { type Conn, ConnResetError } from "../transport.ts";
 import type { CipherState } from "./cipher_state.ts";
 import type { Ciphers } from "./noise.ts";
 import { RecordOpener, sealRecords } from "./sealed_records.ts";
 
 /** An encrypted stream. Its end is authenticated too, so a truncated stream reads as a reset. */
-export class SealedConn implements Conn {
+export class SealedConn implements ConsumableConn {
   readonly remoteAddr: string;
-  readonly #conn: Conn;
+  readonly #conn: ConsumableConn;
   readonly #sending: CipherState;
   readonly #opener: RecordOpener;
   #hasPeerEnded = false;
+  #isForged = false;
   #isClosed = false;
 
   constructor(conn: Conn, { sending, receiving }: Ciphers) {
@@ -19,15 +21,14 @@ export class SealedConn implements Conn {
     this.#opener = new RecordOpener(receiving);
   }
 
-  async read(): Promise<Uint8Array | undefined> {
+  async read(consume?: Consumer): Promise<Uint8Array | undefined> {
     while (!this.#isClosed) {
+      const plain = this.#next();
+      if (plain !== undefined) return plain;
+      if (this.#isForged) this.#fail("The encrypted stream was altered in transit");
       if (this.#hasPeerEnded) return undefined;
-      const plain = this.#opener.next();
-      if (plain === undefined) {
-        this.#opener.push(await this.#conn.read() ?? this.#fail("The peer reset the connection"));
-      } else if (plain === "forged") this.#fail("The encrypted stream was altered in transit");
-      else if (plain.length > 0) return plain;
-      else this.#hasPeerEnded = true;
+      const chunk = await (consume === undefined ? this.#conn.read() : this.#readInto(consume));
+      this.#opener.push(chunk ?? this.#fail("The peer reset the connection"));
     }
     throw new ConnResetError("The connection is closed");
   }
@@ -56,6 +57,26 @@ export class SealedConn implements Conn {
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
+  }
+
+  /** The next plaintext; `undefined` if it needs a chunk, and from the last or a forged record on. */
+  #next(): Uint8Array | undefined {
+    if (this.#hasPeerEnded || this.#isForged || this.#isClosed) return undefined;
+    const plain = this.#opener.next();
+    if (plain === "forged") this.#isForged = true;
+    else if (plain?.length === 0) this.#hasPeerEnded = true;
+    else return plain;
+  }
+
+  /** Reads with a consumer. The last or a forged record ends the read with an empty chunk. */
+  #readInto(consume: Consumer): Promise<Uint8Array | undefined> {
+    return new Promise((resolve, reject) => {
+      this.#conn.read((chunk) => {
+        this.#opener.push(chunk);
+        for (let plain; (plain = this.#next()) !== undefined;) consume(plain);
+        if (this.#hasPeerEnded || this.#isForged) resolve(new Uint8Array());
+      }).then(resolve, reject);
+    });
   }
 
   #fail(message: string): never {

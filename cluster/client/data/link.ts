@@ -16,6 +16,7 @@ import type { Cause } from "../../store/caller/failures.ts";
 import type { Result } from "../../store/core/operation.ts";
 import { Connection } from "../../../transport/rpc/connection.ts";
 import type { Callback, Method } from "../../../transport/rpc/method.ts";
+import type { ConsumableConn } from "../../../transport/conn/consume.ts";
 import type { Conn } from "../../../transport/transport.ts";
 import type { SafeRequest, UnorderedRequest } from "../../member/relay/requests.ts";
 
@@ -225,7 +226,7 @@ export class Link {
 }
 
 /** Reports signs of the peer's life. Pings are none while they wait behind a large message, in either direction. */
-function withProgress(conn: Conn, onProgress: () => void): Conn {
+function withProgress(conn: ConsumableConn, onProgress: () => void): ConsumableConn {
   const writeSlices = async (bytes: Uint8Array) => {
     for (let at = 0; at < bytes.length; at += SLICE_BYTES) {
       await conn.write(bytes.subarray(at, at + SLICE_BYTES));
@@ -234,7 +235,9 @@ function withProgress(conn: Conn, onProgress: () => void): Conn {
   };
   return {
     remoteAddr: conn.remoteAddr,
-    read: () => conn.read().then((chunk) => (onProgress(), chunk)),
+    read: (consume) =>
+      conn.read(consume && ((chunk) => (onProgress(), consume(chunk))))
+        .then((chunk) => (onProgress(), chunk)),
     write: (bytes) => bytes.length > SLICE_BYTES ? writeSlices(bytes) : conn.write(bytes),
     setReadDeadline: (afterMs) => conn.setReadDeadline(afterMs),
     close: () => conn.close(),
