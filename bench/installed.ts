@@ -14,6 +14,7 @@ import { type Release, RELEASES } from "../tests/released/releases.ts";
 /** The programs that run in a project, with their imports. */
 const PROGRAMS = [
   "bench/bullmq/process.ts",
+  "bench/data/burst_members.ts",
   "bench/data/load.ts",
   "bench/data/writer.ts",
   "bench/requests/copy.ts",

@@ -4,13 +4,15 @@ import { eventually } from "../../tests/support/program.ts";
 import { serveCalls } from "../../tests/support/remote.ts";
 import { type Done, flatOut, VALUE } from "./load.ts";
 
+const SECRET = "the secret that the members of this benchmark share";
+
 let cluster: Cluster;
 
 export const functions = {
   /** Resolves once this member leads its share, and every partition has all its replicas. */
   async join(listen: string, seeds: string[], partitions: number, dir?: string): Promise<void> {
-    const coordination = raft(dir ? { dir } : {});
-    cluster = await Cluster.join({ listen, seeds, partitions, coordination, logger: false });
+    const options = { listen, seeds, partitions, secret: SECRET, logger: false } as const;
+    cluster = await Cluster.join({ ...options, coordination: raft(dir ? { dir } : {}) });
     await eventually(
       "the cluster settles",
       () =>

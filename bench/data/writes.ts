@@ -43,13 +43,14 @@ export async function writes(bench: Bench, onDisk: boolean): Promise<Rows> {
   return rows;
 }
 
-async function startMembers(
-  { command }: Bench,
+/** Starts three members that have a secret, each in a process that runs a project's build. */
+export async function startMembers(
+  { command }: Pick<Bench, "command">,
   cleanup: AsyncDisposableStack,
   project: URL,
   partitions: number,
   onDisk: boolean,
-): Promise<Side> {
+): Promise<Remote<typeof writer>[]> {
   const dir = onDisk ? await Deno.makeTempDir() : undefined;
   if (dir !== undefined) cleanup.defer(() => Deno.remove(dir, { recursive: true }));
   const seeds = (await freePorts(3)).map((port) => `127.0.0.1:${port}`);
