@@ -1,8 +1,10 @@
+import { blankOf } from "./pure/blank.ts";
 import { detached } from "./context.ts";
 import { guardedAbortController } from "./guard.ts";
 
 /** A guarded signal that is created on first use: most short work never reads it, and it is costly. */
 export class LazyAbort {
+  static readonly blank: object = /* @__PURE__ */ blankOf(this);
   /** Set once it is aborted. */
   reason: Error | undefined;
   readonly #onError: (error: unknown) => void;

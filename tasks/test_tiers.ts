@@ -27,7 +27,7 @@ const SLOW: readonly RegExp[] = [
   /\/jobs\/api\/(cron|gaps|guarantees|lock_failover)_test/,
   /\/coordination\/(etcd\/manual|etcd\/client\/gateway|postgres\/(privileges|url_pool)|placement\/plan_laws)_test/,
   /^gossip\/swim\/tests\/scenarios_test/,
-  /^tests\/(growth|security)\//,
+  /^tests\/(growth|security|shapes)\//,
   /^cluster\/(member\/(monitoring\/inventory|operator)\/|thread\/surroundings_test)/,
   /^kit\/lock\//,
   /(^adapters\/socket\.io|\/channels\/api\/(channel|sockets))_test/,

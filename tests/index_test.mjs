@@ -482,6 +482,7 @@ import "../tests/released/upgrade/history_test.ts";
 import "../transport/_packet_queue_test.ts";
 import "../transport/conn/framed_test.ts";
 import "../transport/direct/direct_streams_test.ts";
+import "../transport/direct/socket_conn_test.ts";
 import "../transport/frame_test.ts";
 import "../transport/h2c/decoders_test.ts";
 import "../transport/h2c/link_test.ts";
@@ -506,6 +507,7 @@ import "../transport/rpc/member_rpc_test.ts";
 import "../transport/rpc/secret_test.ts";
 import "../transport/secure/handshake_test.ts";
 import "../transport/secure/noise_test.ts";
+import "../transport/secure/sealed_conn_test.ts";
 import "../transport/server/goaway_test.ts";
 import "../transport/server/listen_test.ts";
 import "../transport/server/node_connections_test.ts";
@@ -751,6 +753,7 @@ for (
     "tests/recipes_test.ts",
     "tests/security/guards_test.ts",
     "tests/security/nodes_test.ts",
+    "tests/shapes/shapes_test.ts",
     "tests/sharded_cache_test.ts",
     "tests/size_limits_test.ts",
     "tests/support/processes_test.ts",

@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { blankOf } from "../../kit/pure/blank.ts";
 import { encodeBase64 } from "@std/encoding";
 import { Buffer } from "node:buffer";
 import { bufferFromBase64, bytesFromBase64 } from "../../kit/base64.ts";
@@ -143,6 +144,7 @@ function minLength(value: unknown, depth: number, maxLength: number): number {
  * values of another realm count.
  */
 class ValueWriter {
+  static readonly blank: object = /* @__PURE__ */ blankOf(this);
   readonly #readers: Readers | undefined;
   readonly #maxLength: number;
   readonly #convert: Convert | undefined;

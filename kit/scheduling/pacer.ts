@@ -6,6 +6,7 @@
  *
  * @module
  */
+import { blankOf } from "../pure/blank.ts";
 import type { Clock } from "../clock.ts";
 import { ClaimGate } from "./claim_gate.ts";
 import { microtask } from "./microtask.ts";
@@ -45,6 +46,7 @@ export interface PacerOptions {
 }
 
 class Waiter {
+  static readonly blank: object = /* @__PURE__ */ blankOf(this);
   /** Cleared by an abort. */
   settle: ((value: never) => void) | undefined;
   readonly value: unknown;

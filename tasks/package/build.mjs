@@ -37,6 +37,9 @@ function bundler(format) {
       ),
     },
     platform: "node",
+    // Class fields then stay as they are in the sources. With `jsconfig.json` an instance would get
+    // a field only at its first assignment, and so a hidden class that the blank instance lacks.
+    tsconfig: false,
     // The module that finds the engine's file ends up in `_/`.
     plugins: [{
       name: "package root",

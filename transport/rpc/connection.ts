@@ -1,3 +1,4 @@
+import { blankOf } from "../../kit/pure/blank.ts";
 import { microtask } from "../../kit/scheduling/microtask.ts";
 import type { Clock } from "../../kit/clock.ts";
 import { type Faults, runStep, unclaimedAssertionSince } from "../../kit/faults.ts";
@@ -306,6 +307,7 @@ export class Connection {
 }
 
 class PendingReply implements Reply<unknown> {
+  static readonly blank: object = /* @__PURE__ */ blankOf(this);
   readonly connection: Connection;
   readonly #id: number;
   readonly #state: MethodState;

@@ -17,6 +17,7 @@
  *
  * @module
  */
+import { blankOf } from "../../../kit/pure/blank.ts";
 import { assert } from "../../../kit/pure/assert.ts";
 import type { CountedWindow, WindowName } from "../../../cluster/store/core/window_count.ts";
 
@@ -66,6 +67,7 @@ export interface LocalHit {
 
 /** Times are on the monotonic clock, except `endMs`. */
 class Client {
+  static readonly blank: object = /* @__PURE__ */ blankOf(this);
   endMs: number = 0;
   /** Whether no leader has named the window. */
   isProposed = true;

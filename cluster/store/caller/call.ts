@@ -1,3 +1,4 @@
+import { blankOf } from "../../../kit/pure/blank.ts";
 import type { RequestId } from "../core/change.ts";
 import type { Operation, Refused, Result, Value } from "../core/operation.ts";
 import type { CallStats } from "../stats.ts";
@@ -34,6 +35,7 @@ export interface CallSettings {
 
 /** One call to a store, over all its attempts. */
 export class Call {
+  static readonly blank: object = /* @__PURE__ */ blankOf(this, 0, { key: "" }, {});
   readonly partition: number;
   readonly handle: ResultHandler<unknown>;
   readonly signal: AbortSignal | undefined;

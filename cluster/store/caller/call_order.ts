@@ -7,6 +7,7 @@
  *
  * @module
  */
+import { blankOf } from "../../../kit/pure/blank.ts";
 import { isSwap, type Operation, operation } from "../core/operation.ts";
 import { HAS_PAGES } from "../core/procedure.ts";
 import type { Call } from "./call.ts";
@@ -17,6 +18,7 @@ const BACKLOG_WRITES = 8;
 
 /** The unfinished calls of one key, linked by `previous` and `next`. */
 export class KeyCalls {
+  static readonly blank: object = /* @__PURE__ */ blankOf(this);
   readonly key: string;
   last: Call | undefined;
   /** The oldest call that is held back. All later ones are too. */

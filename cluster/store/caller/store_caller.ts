@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { blankOf } from "../../../kit/pure/blank.ts";
 import { CALL_TIMEOUT_MS } from "../../coordination/core/timing.ts";
 import { runStep } from "../../../kit/faults.ts";
 import { tuple } from "../../../kit/pure/tuple.ts";
@@ -497,6 +498,7 @@ function writes({ type }: Operation): boolean {
 }
 
 class Attempt implements Callback<Result> {
+  static readonly blank: object = /* @__PURE__ */ blankOf(this, undefined, {});
   readonly call: Call;
   readonly operation: Operation;
   readonly number: number;

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { blankOf } from "../../../kit/pure/blank.ts";
 import { tuple } from "../../../kit/pure/tuple.ts";
 import { utf8Length } from "../../../kit/pure/utf8_length.ts";
 
@@ -37,6 +38,7 @@ export interface Mark {
 
 /** An atomic change. It holds results, never operations, so that replaying it over a newer snapshot is safe. */
 export class Change implements Mark {
+  static readonly blank: object = /* @__PURE__ */ blankOf(this);
   readonly position: number;
   readonly epoch: number;
   /** Logical time: it grows with the leaders' monotonic clocks, and ages deduplication records alike on all replicas. */

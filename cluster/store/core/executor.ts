@@ -1,3 +1,4 @@
+import { blankOf } from "../../../kit/pure/blank.ts";
 import { bytesOfChange, type Change, fitsMessage, type RequestId, resultOf } from "./change.ts";
 import { claimOf, claimWrite, isRevoked, NEW_TOKEN } from "./claims.ts";
 import { isNamed } from "./deduplication.ts";
@@ -29,6 +30,7 @@ const MAX_LOGGED_READ_LENGTH = 16 * 1024;
 
 /** A client's operation. `caller` is opaque: it comes back with the response. */
 export class ClientRequest<Caller> {
+  static readonly blank: object = /* @__PURE__ */ blankOf(this);
   readonly type = "request";
   readonly operation: Operation;
   readonly caller: Caller;

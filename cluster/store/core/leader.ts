@@ -6,6 +6,7 @@
  *
  * @module
  */
+import { blankOf } from "../../../kit/pure/blank.ts";
 import { assert } from "../../../kit/pure/assert.ts";
 import type { Write } from "./change.ts";
 import type { Now } from "./evaluate.ts";
@@ -61,6 +62,7 @@ export type LeaderInput<Caller> =
   | { readonly type: "flush" | "tick" | "heartbeat" | "close" };
 
 class Respond<Caller> {
+  static readonly blank: object = /* @__PURE__ */ blankOf(this);
   readonly type = "respond";
   readonly caller: Caller;
   readonly result: Result;

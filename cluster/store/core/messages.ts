@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { blankOf } from "../../../kit/pure/blank.ts";
 import type { Change, Mark } from "./change.ts";
 import type { Timeline, TimelineSource } from "./timelines.ts";
 
@@ -33,6 +34,7 @@ export interface Assignment {
 
 /** Carries changes. Without any, it is a heartbeat that announces the commit index. */
 export class Append {
+  static readonly blank: object = /* @__PURE__ */ blankOf(this);
   readonly type = "append";
   readonly to: ReplicaId;
   /** Whether the leader counts the receiver as in sync. */

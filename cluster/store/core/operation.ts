@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { blankOf } from "../../../kit/pure/blank.ts";
 import type { Mark, RequestId } from "./change.ts";
 
 /** The index is the code on the wire: add new operations at the end. */
@@ -61,6 +62,7 @@ export const AWAIT_COMMIT = 1;
 
 /** The place of an attempt among its member's writes to a partition, from protocol 3 on. */
 export class OrderStamp {
+  static readonly blank: object = /* @__PURE__ */ blankOf(this);
   readonly client: string;
   /** The epoch of the leader that may execute it. */
   readonly epoch: number;
@@ -81,6 +83,7 @@ export class OrderStamp {
 
 /** One shape serves all operations, which keeps the hot path monomorphic. */
 export class Operation {
+  static readonly blank: object = /* @__PURE__ */ blankOf(this);
   readonly type: typeof OPERATIONS[number];
   readonly key: string;
   readonly text: string | null;
@@ -156,6 +159,7 @@ export interface Value {
 
 /** The write is committed, at or before this mark. The mark is zero if it is not known. */
 export class Done implements Mark {
+  static readonly blank: object = /* @__PURE__ */ blankOf(this);
   readonly type = "done";
   readonly position: number;
   readonly epoch: number;

@@ -1,3 +1,4 @@
+import { blankOf } from "../../../kit/pure/blank.ts";
 import { ClientRequest, type PolicyCheck } from "../core/executor.ts";
 import { Envelope } from "../wire/methods.ts";
 import { hasFeature } from "../../coordination/core/features.ts";
@@ -399,6 +400,7 @@ function assignmentOf(
 }
 
 class AppendCallback implements Callback<ReplicaResponse> {
+  static readonly blank: object = /* @__PURE__ */ blankOf(this, undefined, {});
   readonly #leader: PartitionLeader;
   readonly #append: Append;
   readonly #rounds: ReplicationRounds;

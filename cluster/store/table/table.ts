@@ -1,4 +1,5 @@
 import { Buffer } from "node:buffer";
+import { blankOf } from "../../../kit/pure/blank.ts";
 import { Arena, offsetOf } from "./arena.ts";
 import { Buckets } from "./buckets.ts";
 import { ExpiryIndex } from "./expiry_index.ts";
@@ -22,6 +23,7 @@ const MIN_CAPACITY = 4;
  * every replica. No call copies or rehashes all entries of a large table.
  */
 export class Table {
+  static readonly blank: object = /* @__PURE__ */ blankOf(this);
   readonly prefix: string;
   readonly expiry: ExpiryIndex = new ExpiryIndex();
   readonly arena: Arena = new Arena((slot, address) =>

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { blankOf } from "../../../kit/pure/blank.ts";
 import type { Revoked } from "../../coordination/core/commands.ts";
 import type { Codec } from "../../../transport/rpc/encoding.ts";
 import { jsonMethod, type Method } from "../../../transport/rpc/method.ts";
@@ -15,6 +16,7 @@ import { replicaRequestCodec, replicaResponseCodec } from "./replication_codec.t
 
 /** A request about one partition. */
 export class Envelope<T> {
+  static readonly blank: object = /* @__PURE__ */ blankOf(this);
   readonly partition: number;
   /** The assignment version that the sender knows. A receiver that lags waits briefly for it. */
   readonly version: number;

@@ -1,3 +1,4 @@
+import { blankOf } from "../../../../kit/pure/blank.ts";
 import { assert } from "../../../../kit/pure/assert.ts";
 import { maxUtf8Length } from "../../../../kit/pure/utf8_length.ts";
 import { type Write, writeOf } from "../../../store/core/change.ts";
@@ -29,6 +30,7 @@ export interface Job {
 
 /** The entries of one queue within a transaction. It keeps the index in step with them. */
 export class Queue {
+  static readonly blank: object = /* @__PURE__ */ blankOf(this, "");
   readonly name: string;
   readonly index: QueueIndex;
   readonly transaction: Transaction;

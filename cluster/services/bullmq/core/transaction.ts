@@ -1,3 +1,4 @@
+import { blankOf } from "../../../../kit/pure/blank.ts";
 import type { Write } from "../../../store/core/change.ts";
 import { PORTIONS } from "../../../store/core/thresholds.ts";
 import type { Listeners } from "./listeners.ts";
@@ -40,6 +41,7 @@ export interface LeaderState {
 
 /** The commands of one batch. They change the indexes at once, and their writes form one change. */
 export class Transaction {
+  static readonly blank: object = /* @__PURE__ */ blankOf(this, undefined, { memory: {} });
   readonly leader: LeaderState;
   readonly now: Moment;
   readonly queues: Map<string, Queue> = new Map();

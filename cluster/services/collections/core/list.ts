@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { blankOf } from "../../../../kit/pure/blank.ts";
 import { assert } from "../../../../kit/pure/assert.ts";
 import { utf8Length } from "../../../../kit/pure/utf8_length.ts";
 import type { Write } from "../../../store/core/change.ts";
@@ -31,6 +32,7 @@ export interface List extends Collection {
 
 /** A small list. */
 export class InlineList implements List, Inline {
+  static readonly blank: object = /* @__PURE__ */ blankOf(this, null);
   #items: readonly string[];
 
   constructor(header: string | null) {

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { blankOf } from "../../../../kit/pure/blank.ts";
 import { utf8Length } from "../../../../kit/pure/utf8_length.ts";
 import type { Write } from "../../../store/core/change.ts";
 import { Body, type BodyPlace, type Collection, type Inline } from "./collection.ts";
@@ -31,6 +32,7 @@ export interface ScoredSet extends Collection {
 
 /** A small set. */
 export class InlineSet implements ScoredSet, Inline {
+  static readonly blank: object = /* @__PURE__ */ blankOf(this, null);
   readonly #scores: Map<string, number>;
 
   constructor(header: string | null) {

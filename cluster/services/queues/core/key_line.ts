@@ -1,3 +1,4 @@
+import { blankOf } from "../../../../kit/pure/blank.ts";
 import { assert } from "../../../../kit/pure/assert.ts";
 import { Heap } from "../../../../kit/pure/heap.ts";
 import type { Grants } from "./rate.ts";
@@ -11,6 +12,7 @@ const bySequence = (a: Task, b: Task): boolean => a.sequence < b.sequence;
  * keys, or in neither, so one `heapIndex` is enough.
  */
 export class KeyLine {
+  static readonly blank: object = /* @__PURE__ */ blankOf(this);
   readonly key: string;
   size: number = 0;
   /** The task that a claim gets from this key. It is set while the key is among the ready keys. */

@@ -1,3 +1,4 @@
+import { blankOf } from "../../../../kit/pure/blank.ts";
 import type { TaskCounts } from "./commands.ts";
 import type { KeyLine } from "./key_line.ts";
 import type { Claim, Suspicion } from "./records.ts";
@@ -9,6 +10,7 @@ export type TaskStatus = keyof TaskCounts;
 
 /** One task in a leader's index. Its data stays in the stored entry. */
 export class Task {
+  static readonly blank: object = /* @__PURE__ */ blankOf(this);
   readonly name: string;
   bytes: number;
   sequence: number;

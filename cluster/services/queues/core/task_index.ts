@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { blankOf } from "../../../../kit/pure/blank.ts";
 import { assert } from "../../../../kit/pure/assert.ts";
 import type { QueuePolicy, QueueRecord } from "../../../coordination/core/state.ts";
 import { Heap } from "../../../../kit/pure/heap.ts";
@@ -21,6 +22,7 @@ const isFreeSooner = (a: KeyLine, b: KeyLine): boolean => a.throttledUntilMs! < 
 
 /** The tasks of one queue in one partition, indexed by name and by status. */
 export class TaskIndex {
+  static readonly blank: object = /* @__PURE__ */ blankOf(this);
   readonly queue: string;
   readonly tasks: Map<string, Task> = new Map();
   /** The active tasks of each session. */
@@ -54,12 +56,13 @@ export class TaskIndex {
   /**
    * The wall time of the last {@link promote}. Rate limits and the pace are judged at this time.
    */
-  #wallMs = 0;
+  #wallMs: number;
 
   /** @param read Reads a key at the end of the log. */
   constructor(queue: string, read: (key: string) => string | null) {
     this.queue = queue;
     this.#read = read;
+    this.#wallMs = 0;
   }
 
   get counts(): TaskCounts {

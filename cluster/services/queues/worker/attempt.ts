@@ -1,3 +1,4 @@
+import { blankOf } from "../../../../kit/pure/blank.ts";
 import type { Claimed, Report } from "../core/commands.ts";
 import type { Permit } from "../core/isolation.ts";
 import { encodeFailure } from "../caller/failures.ts";
@@ -8,6 +9,7 @@ import { isUnrecoverable, UnrecoverableError } from "./unrecoverable_error.ts";
 
 /** One run of a task in this process, from its claim to its report. */
 export class Attempt {
+  static readonly blank: object = /* @__PURE__ */ blankOf(this, 0, []);
   readonly partition: number;
   readonly name: string;
   readonly number: number;
