@@ -569,6 +569,40 @@ describe("programs in the manual", PROCESSES, () => {
     );
   });
 
+  it("docs/guides/from-clusterkit.md: one connection for each member, until it leaves", {
+    skip: runtime !== "Deno",
+  }, async () => {
+    const { code } = codeBlocks().find(({ code }) => code.includes("function connections("));
+    const program = `${code}
+      import * as ck from "@ck/cluster";
+      import { MigrationService, serveMigration } from "@ck/cluster/migrate";
+      import { createClient } from "@connectrpc/connect";
+      // Two members, each with a gRPC server.
+      const coordination = ck.memory();
+      async function join(name: string) {
+        const cluster = await ck.Cluster.join({ name, coordination, secret: "s", partitions: 4 });
+        const provide = { durable: false, export: () => [[name, ""] as const], import() {}, remove() {} };
+        await serveMigration(cluster, { listen: "127.0.0.1:0", provide });
+        await coordination.advance(5_000);
+        return cluster;
+      }
+      await using a = await join("a");
+      await using b = await join("b");
+      const seen = new Set();
+      const grpc = connections(a, "migration");
+      for (const { id: partition, leader } of a.partitions) {
+        const call = createClient(MigrationService, grpc.to(leader!))
+          .streamPartition({ partition }, { headers: { authorization: "Bearer s" } });
+        const [entry] = await Array.fromAsync(call);
+        seen.add(entry!.key === leader!.name);
+      }
+      seen.add(grpc.open.size);
+      await b.leave();
+      await coordination.advance(1_000);
+      console.log(...seen, grpc.open.size);`;
+    await prints(program, /^true 2 1$/m);
+  });
+
   it("docs/modules/node-operations.md: a rollout replaces a node in any state", async () => {
     const page = readFileSync(`${root}docs/modules/node-operations.md`, "utf8");
     const [, code] = /## Rollouts\n[^]*?```ts\n([^]*?)```/.exec(page);
