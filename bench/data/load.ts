@@ -1,6 +1,5 @@
 /** Load generators and their measurements. */
-import { randomBytes } from "node:crypto";
-import { setImmediate, setTimeout } from "node:timers/promises";
+import { setImmediate } from "node:timers/promises";
 
 /** One process's measurements. */
 export interface Done {
@@ -17,11 +16,6 @@ type Call = (key: string, number: number, caller: number) => Promise<unknown>;
 export const VALUE = "x".repeat(100);
 export const KEYS: readonly string[] = Array.from({ length: 30_000 }, (_, i) => `key:${i}`);
 
-/** Hexadecimal digits, which compress to about half. */
-export function randomText(length: number): string {
-  return randomBytes(length / 2).toString("hex");
-}
-
 /** Runs closed-loop callers for a duration. */
 export async function flatOut(callers: number, ms: number, call: Call): Promise<Done> {
   const tookMs: number[] = [];
@@ -37,29 +31,6 @@ export async function flatOut(callers: number, ms: number, call: Call): Promise<
     }
   }));
   return doneOf(tookMs, sinceMs);
-}
-
-/** Open-loop load: starts calls at a fixed rate. Latency counts from when a call was due. */
-export function steadily(perSecond: number, call: Call): () => Promise<Done> {
-  const tookMs: number[] = [];
-  const sinceMs = performance.now();
-  const calls: Promise<unknown>[] = [];
-  let isOver = false;
-  const dueMs = () => sinceMs + calls.length * 1_000 / perSecond;
-  const running = (async () => {
-    for (; !isOver; await setTimeout(Math.max(1, dueMs() - performance.now()))) {
-      for (let due = dueMs(); due <= performance.now(); due = dueMs()) {
-        const number = calls.length % KEYS.length;
-        const answered = call(KEYS[number]!, number, 0);
-        calls.push(answered.then(() => tookMs.push(performance.now() - due)));
-      }
-    }
-  })();
-  return async () => {
-    isOver = true;
-    await Promise.all([running, ...calls]);
-    return doneOf(tookMs, sinceMs);
-  };
 }
 
 function doneOf(tookMs: readonly number[], sinceMs: number): Done {

@@ -5,7 +5,7 @@ import { startedTogether } from "../slices.ts";
 import { type Bench, ratesByCallers, type Rows } from "./harness.ts";
 import type { Done } from "./load.ts";
 import type { functions as model } from "./model.ts";
-import { startRedis } from "./redis.ts";
+import { startRedisClients } from "./redis.ts";
 import type { functions as writer } from "./writer.ts";
 
 /** Three processes that write. */
@@ -26,7 +26,7 @@ export async function writes(bench: Bench, onDisk: boolean): Promise<Rows> {
   if (!onDisk) starts["`set`, three partitions"] = join(current, 3);
   for (const [name, project] of releases) starts[`\`set\` of ${name}`] = join(project, 64);
   if (!onDisk) starts["model"] = startModel(bench, cleanup);
-  starts["Redis: `SET`, `WAIT 2`"] = startRedis(bench, onDisk)
+  starts["Redis: `SET`, `WAIT 2`"] = startRedisClients(bench, onDisk)
     .then((redis) => cleanup.use(redis).clients);
   const sides = await startedTogether(starts);
 
