@@ -269,6 +269,12 @@ describe("the closes of a lost gateway's sockets", () => {
     assertLessOrEqual(closes, 3 * 256);
   });
 
+  it("take a free place without waiting for a tick", async () => {
+    const { env, events } = await lost((sleep) => sleep(30));
+    await env.advance(150);
+    assertEquals(events.length, 900);
+  });
+
   it("all run before their object moves", async () => {
     const { env, events } = await lost((sleep) => sleep(100));
     await env.move(env.gateway);

@@ -193,6 +193,15 @@ describe("a comparison of histories", () => {
     }));
   });
 
+  it("leaves the root to the appends of a leader that has no timeline yet", () => {
+    const own = newReplica(), leader = { epoch: 1, timelines: [] };
+    lead(own, { timelineSource: undefined });
+    const leaderEnd = { position: Infinity, epoch: 1 };
+    assertEquals(findFork(write(own, 2), leader), { ownIndex: Infinity, leaderEnd });
+    lead(own);
+    assertEquals(findFork(own, leader), { ownIndex: 3, leaderEnd });
+  });
+
   it("remembers a bounded number of those epochs, and none that was truncated", () => {
     const replica = newReplica();
     const put = (position, epoch) => replica.put({ position, epoch, timeMs: 0, writes: [] });
