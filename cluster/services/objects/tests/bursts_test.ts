@@ -65,6 +65,7 @@ describe("a burst of calls to one object", () => {
   it("leaves room for the calls of its own handlers, and a handler's burst waits too", async () => {
     const { env, seen } = await counter(100);
     await Promise.all(range(3_000).map(() => env.k.callBack()));
+    await Promise.all(range(3_000).map(() => env.owner.get("k").callBack()));
     await env.k.fanOut("other", 3_000);
     assertEquals([seen.labels, seen.peak], [range(3_000), MAX_REQUESTS]);
   });
