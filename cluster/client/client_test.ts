@@ -41,7 +41,7 @@ describe("createClient()", needs("net", "read", "env", "sys"), () => {
     await assertRejects(() => createClient(), TypeError, "set CK_SEEDS");
     // The real variables are shared with the tests on other threads.
     const { env } = process;
-    process.env = { ...env, CK_SEEDS: member.self.addr, CK_SECRET: secret };
+    process.env = { ...env, CK_SEEDS: JSON.stringify([member.self.addr]), CK_SECRET: secret };
     const pending = createClient({ timeoutMs: 30_000 });
     await pending.finally(() => process.env = env);
     await using client = await pending;

@@ -9,6 +9,7 @@ import { StoppedError } from "../../../kit/stopped_error.ts";
 import type { ClientLink, ServiceClient } from "../../member/client_service.ts";
 import { MAX_STALLED, type Routing } from "../../member/relay/protocol.ts";
 import { hasFeature, levelFor } from "../../coordination/core/features.ts";
+import { MAX_PROTOCOL } from "../../coordination/core/levels.ts";
 import { NO_STATE, type State } from "../../coordination/core/state.ts";
 import { timingOf } from "../../coordination/core/timing.ts";
 import type { Caller, Endpoint } from "../../coordination/engine.ts";
@@ -86,6 +87,8 @@ export class ClientCaller implements ServiceClient<never> {
       partition: (key) => this.partition(key),
       running: (action) => {
         if (this.requests.isClosed) throw new StoppedError(action);
+        // A call that the level of a lost link refuses would otherwise never learn of an upgrade.
+        if (this.data.level < MAX_PROTOCOL && this.session.link === undefined) this.#reconnect();
         return this;
       },
     };

@@ -5,6 +5,7 @@ import { Server } from "socket.io";
 import { createAdapter } from "../../../adapters/socket.io.ts";
 import { backendOf } from "../../coordination/coordination.ts";
 import { channel, queue } from "../../services/messaging.ts";
+import { lists } from "../../services/collections/mod.ts";
 import { acquire, exclusive } from "../../services/jobs/mod.ts";
 import { objects } from "../../services/objects/mod.ts";
 import { assertRefused, clusterOf, MIB, range, usageOf } from "../../store/_harness.ts";
@@ -130,6 +131,22 @@ describe("a client's calls", () => {
     await world.advance(10_000);
     assertEquals([await store.getOrSet("key", () => 2), (await tasks.stats()).waiting], [MIB, 1]);
   });
+
+  it("learns of an upgrade after it has lost its link, from calls that it refuses", async () => {
+    const { world, client, join, members: [a] } = await setUp("a", { maxProtocol: 8 });
+    const list = lists(client, "l"), b = await join("b", { maxProtocol: 9 });
+    await assertRefused(list.push("k", [1]), "upgradePending");
+    const { session } = clientInternalsOf(client, "test").running("test");
+    world.split(["a", "b"], ["client"]);
+    await a.leave();
+    await world.advance(60_000);
+    world.split();
+    session.context.cache.view = runtimeOf(b).view;
+    assertEquals(session.link, undefined);
+    await assertRefused(list.push("k", [1]), "upgradePending");
+    await world.advance(1_000);
+    assertEquals(await list.push("k", [1]), 1);
+  });
 });
 
 describe("the functions of members", () => {
@@ -141,7 +158,7 @@ describe("the functions of members", () => {
     queue(a, "mail").work(({ data }) => void seen.push(data));
     await queue(client, "mail").add("task");
     const [lock] = await Promise.all([acquire(client, "lock"), world.advance(1_000)]);
-    assertEquals(await acquire(a, "lock", { ifAvailable: true }), undefined);
+    assertEquals(await acquire(a, "lock", { ifAvailable: true, leaseMs: 5_000 }), undefined);
     const next = exclusive(client, "lock", ({ token }) => token);
     await Promise.all([lock.release(), world.advance(1_000)]);
     assert(await next > lock.token);

@@ -1,3 +1,4 @@
+import { addressTexts } from "../../../kit/addresses.ts";
 import { aliasedVariable } from "../../../kit/environment.ts";
 import type { ClientOptions } from "../options.ts";
 
@@ -11,5 +12,5 @@ export function withVariables(options: ClientOptions): ClientOptions {
     );
   }
   const { secret = aliasedVariable("SECRET") || undefined } = options;
-  return { ...options, endpoints: [seeds], secret };
+  return { ...options, endpoints: addressTexts([seeds]) as readonly string[], secret };
 }

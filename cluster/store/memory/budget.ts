@@ -19,6 +19,7 @@ import {
 import {
   fullMemberReason,
   fullStoreReason,
+  keptResultsReason,
   limitedZoneReason,
   nearlyFullReason,
   remedyFor,
@@ -110,6 +111,8 @@ export class MemoryBudget {
     if (pinnedBytes >= THRESHOLDS.warning * maxBytes && pinnedBytes < maxBytes) {
       reasons.push(nearlyFullReason(usage, maxBytes, remedyOn(local.member)));
     }
+    const keptResults = keptResultsReason(usage, maxBytes);
+    if (keptResults && pinnedBytes >= THRESHOLDS.warning * maxBytes) reasons.push(keptResults);
     const nowMs = this.#context.clock.now();
     if (nowMs < this.#refusedUntilMs) {
       reasons.push(

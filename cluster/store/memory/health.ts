@@ -66,6 +66,17 @@ export function nearlyFullReason(usage: Usage, budgetBytes: number, remedy: stri
   return `${reason}, much of it in ${queues}: ${cause.remedy}`;
 }
 
+/** No store shows these bytes, so deleting data would not help. */
+export function keptResultsReason(
+  { deduplicationBytes }: Usage,
+  budgetBytes: number,
+): string | undefined {
+  if (deduplicationBytes <= PORTIONS.likelyCause * budgetBytes) return undefined;
+  return `the results of calls with an id take ${
+    Math.round(deduplicationBytes / MIB)
+  } MiB of the memory budget, and each is kept for five minutes: give an id to fewer or smaller calls, or raise maxDataBytes`;
+}
+
 export function waitingReplicasReason(isRepair: boolean, remedy: string): string {
   return isRepair
     ? "repairs and handoffs wait, as the data would exceed both 150 % of this member's memory budget and half of its process's memory limit: delete data, or give the process more memory and a higher heap limit"

@@ -292,6 +292,24 @@ describe("lists and sets", () => {
     });
   }
 
+  it("let health name the results of calls with an id, if those fill a member", async () => {
+    const { world, members: [a] } = await clusterOf("a", { maxDataBytes: 4 * MIB });
+    const list = lists(a, "x");
+    await assertRefused(
+      (async () => {
+        for (const i of range(100)) {
+          await list.push("k", ["x".repeat(100_000)]);
+          await list.shift("k", 1, { id: `${i}` });
+        }
+      })(),
+      "full",
+    );
+    await world.advance(1_000);
+    assertStringIncludes(a.health.reasons.join(), "the results of calls with an id take 5 MiB");
+    await world.advance(320_000);
+    assertEquals(a.health.reasons, []);
+  });
+
   it("refuse a range that does not fit, and wrong arguments", async () => {
     const { members: [a] } = await clusterOf("a");
     const [list, set] = [lists(a, "x"), sets(a, "x")], large = "x".repeat(1e6);

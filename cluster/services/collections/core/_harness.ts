@@ -53,7 +53,7 @@ export class TestPartition {
 
   /** Deletes one slice of garbage, and returns its size. */
   sweep(): number {
-    const keys = this.core.takeGarbage();
+    const keys = this.core.nextGarbage();
     this.append(keys.map((key) => [key, null]));
     return keys.length;
   }

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { Queue } from "../../../../kit/pure/queue.ts";
 import { KEEP_VALUE, type Write, writeOf } from "../../../store/core/change.ts";
 import { current, type Now, type Outcome } from "../../../store/core/evaluate.ts";
 import { isCollectionKey } from "../../../store/core/keys.ts";
@@ -32,6 +33,8 @@ import { executeOnSet, InlineSet, type ScoredSet, SetBody } from "./set.ts";
 const SLICE_ENTRIES = 512;
 /** Indexing an item takes about as long as visiting this many entries. */
 const ITEM_WORK = 3;
+/** A call deletes this many keys of garbage for each item that it brings, so that no load outruns the sweep. */
+const SWEPT_PER_ITEM = 2;
 /** While memory is full, capped pushes may add this much to a partition beyond what they drop. */
 export const MAX_OVERDRAFT: number = 256 * 1024;
 
@@ -41,6 +44,8 @@ type Header = Pick<Value, "text" | "expiresAtMs">;
 export class Collections {
   /** The bodies that may have garbage. */
   readonly #littered = new Set<Body>();
+  /** The keys that those have given up, and that may still be stored. They are deleted in this order. */
+  readonly #garbage = new Queue<string>();
   readonly #tail: LogTail;
   readonly #read: Read;
   readonly #onGarbage: () => void;
@@ -50,7 +55,7 @@ export class Collections {
   #lastBody = 0;
   #overdraft = 0;
 
-  /** @param onGarbage Called within a step of the leader, when {@link takeGarbage} has new work. */
+  /** @param onGarbage Called within a step of the leader, when {@link nextGarbage} has new work. */
   constructor(tail: LogTail, onGarbage: () => void) {
     this.#tail = tail;
     this.#read = (key) => tail.get(key).text;
@@ -93,15 +98,11 @@ export class Collections {
     }
   }
 
-  /** Returns some keys that must be deleted, and forgets them. None is ever written again. */
-  takeGarbage(): readonly string[] {
-    const keys: string[] = [];
-    for (const body of this.#littered) {
-      keys.push(...body.takeGarbage());
-      if (!body.hasGarbage) this.#littered.delete(body);
-      if (keys.length >= SLICE_ENTRIES / 2) break;
-    }
-    return keys;
+  /** The next keys that must be deleted. None is ever written again. A call may delete them first. */
+  nextGarbage(): readonly string[] {
+    const garbage = this.#garbage;
+    while (this.#fillGarbage(1) > 0 && this.#read(garbage.at(0)!) === null) garbage.shift();
+    return garbage.slice(0, this.#fillGarbage(SLICE_ENTRIES / 2));
   }
 
   /** Whether a call takes more memory. A capped push into a full list does not, within a bound. */
@@ -147,7 +148,22 @@ export class Collections {
     if (stored instanceof Body) stored.expiresAtMs = expiresAtMs;
     if (header !== old.text) writes.push(writeOf(key, header, expiresAtMs));
     else if (expiresAtMs !== old.expiresAtMs) writes.push(writeOf(key, KEEP_VALUE, expiresAtMs));
+    if (writes.length > 0 && (command.type === "push" || command.type === "add")) {
+      const count = this.#fillGarbage(SWEPT_PER_ITEM * command.items.length);
+      for (let i = 0; i < count; i++) writes.push([this.#garbage.shift(), null]);
+    }
     return { writes, result, mayGoUnlogged: true };
+  }
+
+  /** Queues a number of keys of garbage, and returns how many of them there are. */
+  #fillGarbage(count: number): number {
+    const garbage = this.#garbage;
+    while (garbage.size < count && this.#littered.size > 0) {
+      const [body] = this.#littered;
+      for (const key of body!.takeGarbage()) garbage.push(key);
+      if (!body!.hasGarbage) this.#littered.delete(body!);
+    }
+    return Math.min(count, garbage.size);
   }
 
   /** Logs the expiry of a collection whose deadline has passed. */

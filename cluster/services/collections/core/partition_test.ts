@@ -132,6 +132,36 @@ describe("a list", () => {
     assertEquals([shift(), shift()], [false, false]);
   });
 
+  it("leaves no more garbage than it has had items, even without a sweep", () => {
+    const items = Array.from({ length: 1_000 }, (_, i) => String(i));
+    const rounds = [
+      [LIST, { type: "push", items, maxLength: 1_000 }],
+      [LIST, { type: "push", items }, { type: "shift", count: 1_000 }],
+      [LIST, { type: "push", items }, { type: "delete" }],
+      [SET, { type: "add", items, score: 0 }, { type: "delete" }],
+    ];
+    for (const [key, ...commands] of rounds) {
+      const partition = new TestPartition();
+      for (let round = 0; round < 5; round++) {
+        for (const command of commands) partition.run(key, command);
+        assert(
+          partition.replica.entries.size <= 1_001,
+          `${partition.replica.entries.size} entries`,
+        );
+      }
+    }
+  });
+
+  it("sweeps the garbage of one large drop by pushes of one item", () => {
+    const partition = new TestPartition();
+    const push = (items) => partition.run(LIST, { type: "push", items, maxLength: 100 });
+    partition.run(LIST, { type: "push", items: Array.from({ length: 1_000 }, () => "0") });
+    for (let i = 0; i < 1_000; i++) push([String(i)]);
+    assertEquals(partition.replica.entries.size, 101);
+    partition.failOver();
+    assertEquals(partition.run(LIST, { type: "slice", start: 0, limit: 2 }), "900\n901");
+  });
+
   it("counts only the items of a capped push that stay as its growth", () => {
     const list = new InlineList("[1,\n22]");
     const growth = (items) => growthOfPush(list, { type: "push", items, maxLength: 2 });

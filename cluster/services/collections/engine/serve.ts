@@ -83,15 +83,12 @@ class CollectionsLeader implements Hosted {
   async #sweep(): Promise<void> {
     const { clock, local } = this.#context;
     const { leader, isCurrent } = this.#led;
-    const isStored = (key: string) => leader.core.tail.get(key).text !== null;
-    for (let keys = this.core.takeGarbage(); keys.length > 0; keys = this.core.takeGarbage()) {
-      // A leader discards no key that has an uncommitted change, and none without its lease.
-      for (keys = keys.filter(isStored); keys.length > 0; keys = keys.filter(isStored)) {
-        const isSettled = await leader.settled();
-        if (!isCurrent()) return;
-        if (isSettled) leader.step({ type: "discard", keys });
-        else await pause(clock, local.timing.checkMs);
-      }
+    // A leader discards no key that has an uncommitted change, and none without its lease.
+    while (this.core.nextGarbage().length > 0) {
+      const isSettled = await leader.settled();
+      if (!isCurrent()) return;
+      if (isSettled) leader.step({ type: "discard", keys: this.core.nextGarbage() });
+      else await pause(clock, local.timing.checkMs);
     }
     this.#isSweeping = false;
   }

@@ -1,7 +1,6 @@
 import type { Cluster } from "../../../cluster.ts";
 import type { ClusterClient } from "../../../client/client.ts";
 import { isClient } from "../../../member/handles/is_client.ts";
-import type { CallOptions } from "../../../../kit/calls.ts";
 import { type AcquiredLock, ACTION } from "../lock_handle.ts";
 import type { ExclusiveOptions } from "./exclusive.ts";
 import { locksOf } from "./session_tickets.ts";
@@ -35,7 +34,7 @@ import { locksOf } from "./session_tickets.ts";
 export function acquire(
   cluster: Cluster | ClusterClient,
   name: string,
-  options?: CallOptions & { readonly ifAvailable?: false },
+  options?: ExclusiveOptions & { readonly ifAvailable?: false },
 ): Promise<AcquiredLock>;
 /**
  * With `ifAvailable: true`, resolves to `undefined` if another call holds or awaits the lock.

@@ -10,6 +10,13 @@ import { locksOf } from "./session_tickets.ts";
 export interface ExclusiveOptions extends CallOptions {
   /** Resolves to `undefined` without running `work` if the lock is taken. @default {false} */
   readonly ifAvailable?: boolean;
+  /**
+   * On a client: how long the lock outlasts its silence, in whole ms from 1,000 to 86,400,000. A member
+   * ignores this option, since its locks end with its own lease.
+   *
+   * @default {30000}
+   */
+  readonly leaseMs?: number | undefined;
 }
 
 /**
@@ -48,7 +55,7 @@ export function exclusive<R>(
   cluster: Cluster | ClusterClient,
   name: string,
   work: (lock: HeldLock) => R,
-  options?: CallOptions & { readonly ifAvailable?: false },
+  options?: ExclusiveOptions & { readonly ifAvailable?: false },
 ): Promise<Awaited<R>>;
 /**
  * With `ifAvailable: true`, runs `work` only if no other call holds or awaits the lock, and otherwise

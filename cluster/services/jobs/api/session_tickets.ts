@@ -21,7 +21,7 @@ function sessionTickets(
   let lastId = 0;
   return {
     closing: closingOf(internals),
-    assertOptions: (options) => assertKnown(ACTION, options, ["signal", "ifAvailable"]),
+    assertOptions: (options) => assertKnown(ACTION, options, ["signal", "ifAvailable", "leaseMs"]),
     async take(name, options) {
       if (early.isHolding) return await early.hold(() => this.take(name, options), options);
       const { signal, ifAvailable = false } = options;
