@@ -215,6 +215,7 @@ export class LeaderService {
       case "hasData":
         return !userTablesOf(leader, this.formats).next().done;
       case "occupied": {
+        if (leader.core.executor.procedures.values().some((one) => one.isEmptying?.())) return null;
         const { stores = [] } = this.#context.state;
         const caches = new Set(
           stores.flatMap(({ name, evict }) => evict ? storeNamespace(name) : []),

@@ -37,4 +37,6 @@ export interface Procedure {
   /** The response to a call or to its retry. It may add what the log need not hold twice. */
   respond(operation: Operation, result: string): string;
   query(operation: Operation, now: Now): string | null;
+  /** Whether deleted data is still being removed, and its entries may be all that is left. */
+  isEmptying?(): boolean;
 }

@@ -229,6 +229,16 @@ describe("lists and sets", () => {
     await assertCollections(restored);
   });
 
+  it("are restored right after a clear, whose garbage the restore waits for", async () => {
+    const { members: [a] } = await clusterOf("ab");
+    await fill(sets(a, "x"), "k", 100);
+    const backup = await new Response(a.backup()).bytes();
+    await fill(sets(a, "x"), "k", 30_000);
+    await sets(a, "x").clear();
+    await a.restore(new Response(backup).body);
+    assertEquals((await sets(a, "x").range("k")).length, 100);
+  });
+
   it("send no page of a removal that has failed", memberOnly("internals"), async () => {
     const { world, members: [a] } = await clusterOf("a");
     const set = sets(a, "x"), { data } = runtimeOf(a), route = data.route.bind(data);

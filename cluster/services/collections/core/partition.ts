@@ -70,6 +70,11 @@ export class Collections {
     };
   }
 
+  /** Whether a large collection exists. */
+  get hasBodies(): boolean {
+    return this.#bodies.size > 0;
+  }
+
   /** Indexes the committed items, and yields the work of each slice. Only headers may change meanwhile. */
   *load(): Generator<number> {
     const found = new Map<string, Body>();

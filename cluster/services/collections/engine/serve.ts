@@ -56,6 +56,7 @@ class CollectionsLeader implements Hosted {
       call: (operation, now, isFull) => core.call(operation, now, isFull),
       query: (operation, now) => core.query(operation, now),
       grows: (operation) => core.grows(operation),
+      isEmptying: () => this.#isSweeping && !core.hasBodies,
       budgetKeyOf: ({ key }) => key,
       respond: (_, result) => result,
       abort: (_, thrown) => thrown === undefined ? FAILURES.tooLarge : FAILURES.bug,
