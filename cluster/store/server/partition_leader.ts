@@ -2,7 +2,6 @@ import { blankOf } from "../../../kit/pure/blank.ts";
 import { ClientRequest, type PolicyCheck } from "../core/executor.ts";
 import { Envelope } from "../wire/methods.ts";
 import { hasFeature } from "../../coordination/core/features.ts";
-import { nameOf } from "../../coordination/core/state.ts";
 import type { MemberContext } from "../../coordination/member_context.ts";
 import type { Callback } from "../../../transport/rpc/method.ts";
 import { bytesOfChange, fitsMessage, type Write } from "../core/change.ts";
@@ -10,12 +9,9 @@ import { Leader, type LeaderEffect, type LeaderInput, type LeaderTime } from "..
 import {
   type Append,
   type Assignment,
-  compareSnapshots,
   type ReplicaId,
   type ReplicaRequest,
   type ReplicaResponse,
-  type SnapshotChunk,
-  type SnapshotStart,
 } from "../core/messages.ts";
 import { type Operation, REFUSED, type Result } from "../core/operation.ts";
 import type { Replica } from "../core/replica.ts";
@@ -28,11 +24,11 @@ import type { Transfer } from "../transfer.ts";
 import type { Peers } from "../wire/peers.ts";
 import { type Assignments, parseReplicaId } from "./assignments.ts";
 import type { ExpiryClock } from "./expiry_clock.ts";
+import { runTransfer } from "./leader_transfer.ts";
 import type { Proposals } from "./proposals.ts";
 import type { LocalReplica, Replicas } from "./replicas.ts";
 import type { ReplicationRounds, Round } from "./replication_rounds.ts";
 import type { Revocations } from "./revocations.ts";
-import { transferSnapshot } from "./snapshot_transfer.ts";
 import type { TransferLinks } from "./transfer_links.ts";
 import type { TransferShare } from "./transfer_share.ts";
 
@@ -303,7 +299,11 @@ export class PartitionLeader implements PartitionData {
           this.replicationStep({ type: "synced", index: effect.index })
         );
       case "snapshot":
-        return void this.#transfer(effect).catch(this.#host.context.fail);
+        return void runTransfer(this.#host, this, effect, {
+          partition: this.#partition,
+          addr: this.#addresses.get(effect.to),
+          send: (request, callback) => this.#send(request, callback),
+        }).catch(this.#host.context.fail);
       default:
         return this.#host.proposals.add(this.#partition, effect, this.core.replicator.assignment);
     }
@@ -332,57 +332,6 @@ export class PartitionLeader implements PartitionData {
       },
       reject: (error) => callback.reject(error),
     };
-  }
-
-  async #transfer(start: SnapshotStart): Promise<void> {
-    const { context: { clock, logger }, transfers, transferLinks, writeDelay } = this.#host;
-    const [partition, to] = [this.#partition, nameOf(start.to)];
-    const transfer = {
-      partition,
-      to,
-      bytes: 0,
-      entries: 0,
-      totalEntries: this.replica.entries.size,
-    };
-    const send = async (request: SnapshotStart | SnapshotChunk) => {
-      const response = await new Promise<ReplicaResponse>((resolve, reject) =>
-        this.#send(request, { resolve, reject })
-      );
-      if (response.type !== "ack") throw new Error(`the replica is ${response.type}`);
-      if (compareSnapshots(response.snapshot, start.snapshot) !== 0) {
-        throw new Error("a later transfer has started");
-      }
-      this.step({
-        type: "transferred",
-        start,
-        outcome: request.type === "chunk" && request.isLast ? "complete" : "chunk",
-      });
-      if (request.type !== "chunk") return;
-      transfer.entries += request.entries.length;
-      for (const [key, text] of request.entries) transfer.bytes += key.length + text.length;
-    };
-    const mayThrottle = () => {
-      const { inSync, down, minInSync } = this.core.replicator.assignment;
-      const { isBusy, transferShare, assignments } = this.#host;
-      const { minReplicas = 1 } = assignments.leaderOf(partition) ?? {};
-      return isBusy && !transferShare.isHolding &&
-        inSync.length - down.length >= Math.max(minInSync, minReplicas);
-    };
-    transfers.add(transfer);
-    try {
-      const addr = this.#addresses.get(start.to);
-      if (addr === undefined) throw new Error("the assignment has changed");
-      await transferLinks.use(
-        addr,
-        (link) =>
-          transferSnapshot(this.replica, start, { clock, link, writeDelay, mayThrottle, send }),
-      );
-    } catch (error) {
-      this.step({ type: "transferred", start, outcome: "failed" });
-      logger.debug("a snapshot transfer failed and will be retried", { partition, to, error });
-    } finally {
-      transfers.delete(transfer);
-    }
   }
 }
 
