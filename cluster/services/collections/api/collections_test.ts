@@ -233,10 +233,12 @@ describe("lists and sets", () => {
     const { members: [a] } = await clusterOf("ab");
     await fill(sets(a, "x"), "k", 100);
     const backup = await new Response(a.backup()).bytes();
-    await fill(sets(a, "x"), "k", 30_000);
-    await sets(a, "x").clear();
-    await a.restore(new Response(backup).body);
-    assertEquals((await sets(a, "x").range("k")).length, 100);
+    for (const count of [200, 400, 700, 1_000, 1_500, 30_000]) {
+      await fill(sets(a, "x"), "k", count);
+      await sets(a, "x").clear();
+      await a.restore(new Response(backup).body);
+      assertEquals((await sets(a, "x").range("k")).length, 100);
+    }
   });
 
   it("send no page of a removal that has failed", memberOnly("internals"), async () => {

@@ -85,11 +85,13 @@ class CollectionsLeader implements Hosted {
     const { clock, local } = this.#context;
     const { leader, isCurrent } = this.#led;
     // A leader discards no key that has an uncommitted change, and none without its lease.
-    while (this.core.nextGarbage().length > 0) {
+    for (;;) {
       const isSettled = await leader.settled();
       if (!isCurrent()) return;
-      if (isSettled) leader.step({ type: "discard", keys: this.core.nextGarbage() });
-      else await pause(clock, local.timing.checkMs);
+      const keys = this.core.nextGarbage();
+      if (!isSettled) await pause(clock, local.timing.checkMs);
+      else if (keys.length > 0) leader.step({ type: "discard", keys });
+      else break;
     }
     this.#isSweeping = false;
   }
