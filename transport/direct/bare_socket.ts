@@ -12,6 +12,7 @@ import type { Socket } from "node:net";
 import { isBrokenOnDeno } from "../../kit/runtime_version.ts";
 
 const READ_BYTES = 64 * 1024;
+const REPLACEABLE = ["write", "_write", "_writeGeneric", "push", "_read"];
 
 interface Internals {
   readonly encrypted?: boolean;
@@ -45,6 +46,8 @@ export class BareSocket {
     onDrain: () => void,
   ): BareSocket | undefined {
     if ("Bun" in globalThis || isBrokenOnDeno("reading into a buffer")) return undefined;
+    // Mocks such as nock replace these methods, and pass the traffic through a second socket.
+    if (REPLACEABLE.some((name) => Object.hasOwn(socket, name))) return undefined;
     const internals = socket as unknown as Internals;
     const [bufferKey, callbackKey] = ["kBuffer", "kBufferCb"].map((name) =>
       Object.getOwnPropertySymbols(socket).find(({ description }) => description === name)

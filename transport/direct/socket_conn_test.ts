@@ -68,6 +68,16 @@ describe("a socket's connection", needs("net"), () => {
     assertEquals(used, []);
   });
 
+  it("remains a plain stream if a mock has replaced its methods", async () => {
+    using sockets = await socketPair();
+    const read = sockets[0]._read;
+    sockets[0]._read = (size) => read.call(sockets[0], size);
+    const [mocked, other] = sockets.map(connOf), seen = once(sockets[0], "data");
+    await other.write(Uint8Array.of(7));
+    assertEquals(await mocked.read(), Uint8Array.of(7));
+    assertEquals(await Promise.race([seen.then(() => "data"), nextTurn()]), "data");
+  });
+
   it("sends a record, and responds to a ping with padding", async () => {
     using sockets = await socketPair();
     const conn = connOf(sockets[0]);
