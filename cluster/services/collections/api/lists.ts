@@ -3,6 +3,7 @@ import type { Cluster } from "../../../cluster.ts";
 import { LIST_PREFIX } from "../../../store/core/keys.ts";
 import { jsonRule } from "../../../store/value_limits.ts";
 import { decodeValue, encodeStored, MAX_VALUE_LENGTH } from "../../../store/values.ts";
+import { linesOf } from "../core/commands.ts";
 import {
   checkedCount,
   checkedItems,
@@ -53,7 +54,7 @@ export function lists<T = unknown>(
       ? invalid("an item must not be undefined", item)
       : encodeStored(item, handle.context, MAX_VALUE_LENGTH, sizeRule);
   const decode = (result: string) =>
-    result === "" ? [] : result.split("\n").map((text) => decodeValue(text) as T);
+    result === "" ? [] : linesOf(result).map((text) => decodeValue(text) as T);
   const methods: Lists<T> = {
     ...handle.commonMethods,
     async push(key, items, options = NO_OPTIONS) {

@@ -1,10 +1,11 @@
 /**
- * The commands that a leader evaluates on one collection. A command is JSON, except for the two most
+ * The commands that a leader evaluates on one collection. A command is JSON, except for the most
  * frequent, which are cheaper to parse. An absent number is empty there.
  *
  * - A push is `pMAX_LENGTH TTL`, and then one encoded value a line, so that no member decodes them.
  *   A list's results are such lines too.
  * - An add of one item is `aSCORE TTL`, a line break and the item.
+ * - A query of a score is `s` and the item, and a slice from the oldest item on is `lSTART LIMIT`.
  *
  * @module
  */
@@ -96,11 +97,10 @@ const SHAPES = /* @__PURE__ */ (() => {
       drop: record({ count }),
       slice: record({ start: count, ...paged }),
     }),
-    set: of<SetCommand>({
+    set: of<Exclude<SetCommand, { type: "score" }>>({
       add: record({ items, score, ttlMs }),
       remove: record({ items }),
       removeRange: record({ min, max }),
-      score: record({ item: name }),
       range: record({ after: optional(tuple(name, score)), min, max, ...paged }),
       take: record({ count, max }),
     }),
@@ -118,6 +118,10 @@ export function encodeCommand(command: Command): string {
     for (const item of command.items) text += `\n${item}`;
     return text;
   }
+  if (command.type === "score") return `s${command.item}`;
+  if (command.type === "slice" && command.reverse === undefined) {
+    return `l${command.start} ${command.limit ?? ""}`;
+  }
   return command.type === "add" && command.items.length === 1
     ? `a${command.score} ${command.ttlMs ?? ""}\n${command.items[0]}`
     : JSON.stringify(command);
@@ -126,6 +130,7 @@ export function encodeCommand(command: Command): string {
 /** Returns `undefined` for a string that no handle of that kind sends. */
 export function parseCommand(text: string, kind: "list" | "set"): Command | undefined {
   if (text[0] === (kind === "list" ? "p" : "a")) return parseCompact(text);
+  if (text[0] === (kind === "list" ? "l" : "s")) return parseCompactQuery(text);
   try {
     const command = JSON.parse(text);
     return SHAPES[kind].get(command?.type)?.(command) ? command : undefined;
@@ -145,14 +150,26 @@ function parseCompact(text: string): Command | undefined {
     const isValid = score(first) && lineBreak > 0 && name(rest);
     return isValid ? { type: "add", items: [rest], score: first!, ttlMs: ttl } : undefined;
   }
-  const items = lineBreak < 0
-    ? []
-    : rest.includes("\n")
-    ? rest.split("\n", MAX_CALL_ITEMS + 1)
-    : [rest];
+  const items = lineBreak < 0 ? [] : linesOf(rest, MAX_CALL_ITEMS + 1);
   const isValid = (first === undefined || count(first)) && items.length <= MAX_CALL_ITEMS &&
     !items.includes("");
   return isValid ? { type: "push", items, maxLength: first, ttlMs: ttl } : undefined;
+}
+
+function parseCompactQuery(text: string): Command | undefined {
+  if (text[0] === "s") {
+    const item = text.slice(1);
+    return name(item) ? { type: "score", item } : undefined;
+  }
+  const space = text.indexOf(" ");
+  const start = numberIn(text, 1, space), limit = numberIn(text, space + 1, text.length);
+  const isValid = space > 0 && count(start) && (limit === undefined || count(limit));
+  return isValid ? { type: "slice", start: start!, limit, reverse: undefined } : undefined;
+}
+
+/** Most texts have one line, for which `split` would cost as much as the rest of a read. */
+export function linesOf(text: string, limit?: number): readonly string[] {
+  return text.includes("\n") ? text.split("\n", limit) : [text];
 }
 
 function numberIn(text: string, start: number, end: number): number | undefined {

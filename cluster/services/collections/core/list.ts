@@ -84,7 +84,7 @@ export class ListBody extends Body implements List {
   }
 
   load(name: string): void {
-    const sequence = parseInt(name, 36);
+    const sequence = parseInt(name, 10);
     if (!Number.isSafeInteger(sequence)) return;
     this.#head = this.size === 0 ? sequence : Math.min(this.#head, sequence);
     this.#end = Math.max(this.#end, sequence + 1);
@@ -134,7 +134,7 @@ export class ListBody extends Body implements List {
   }
 
   #keyOf(sequence: number): string {
-    return this.prefix + sequence.toString(36);
+    return this.prefix + sequence;
   }
 }
 

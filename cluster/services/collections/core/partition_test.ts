@@ -415,13 +415,23 @@ describe("the decoders", () => {
     const add = command("add", { items: fc.tuple(fc.string({ unit })), score, ttlMs });
     const items = fc.array(fc.string({ unit }).map((one) => JSON.stringify(one)));
     const push = command("push", { items, maxLength: optional(fc.maxSafeNat()), ttlMs });
-    fc.assert(fc.property(fc.oneof(add, push), (sent) => {
-      const kind = sent.type === "add" ? "set" : "list";
+    const query = command("score", { item: fc.string({ unit }) });
+    const slice = command("slice", {
+      start: fc.maxSafeNat(),
+      limit: optional(fc.maxSafeNat()),
+      reverse: fc.constant(undefined),
+    });
+    fc.assert(fc.property(fc.oneof(add, push, query, slice), (sent) => {
+      const kind = ["add", "score"].includes(sent.type) ? "set" : "list";
       assertEquals(parseCommand(encodeCommand(sent), kind), { ...sent });
     }));
     for (const text of ["p", "p1", "p\n1 2", "p-1 ", "p1.5 ", "p x", "p 9e15", "p \n", "a0 \nx"]) {
       assertEquals(parseCommand(text, "list"), undefined, text);
     }
+    for (const text of ["l", "l1", "l 1", "l-1 ", "l0 1.5", "l0 x", "sx"]) {
+      assertEquals(parseCommand(text, "list"), undefined, text);
+    }
+    assertEquals(parseCommand(`s${"x".repeat(1_025)}`, "set"), undefined);
     assertEquals(parseCommand(`a0 \n${"x".repeat(1_024)}`, "set").type, "add");
     assertEquals(parseCommand(`p ${MAX_TTL_MS}`, "list").ttlMs, MAX_TTL_MS);
     const long = `a0 \n${"x".repeat(1_025)}`;
@@ -439,7 +449,7 @@ describe("the decoders", () => {
     );
     const texts = fc.oneof(
       fc.string(),
-      fc.string({ unit: fc.constantFrom(..."pa \n1-.e") }),
+      fc.string({ unit: fc.constantFrom(..."pals \n1-.e") }),
       fc.json(),
       fc.tuple(types, fields).map(([type, more]) => JSON.stringify({ type, ...more })),
     );

@@ -4,7 +4,7 @@
  * | key after the namespace           | value                                                         |
  * | --------------------------------- | ------------------------------------------------------------- |
  * | `k` and the key: its header       | a small collection's items as an array, or a {@link BodyRef}  |
- * | `i`, `BODY LENGTH `, key and item | a set's score, or the item of a list at that base-36 sequence |
+ * | `i`, `BODY LENGTH `, key and item | a set's score, or the item of a list at that sequence number |
  *
  * Only the header expires. Items that no header refers to are garbage.
  *

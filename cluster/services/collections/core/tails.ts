@@ -49,7 +49,7 @@ class Fragment {
       this.use(body);
       if (head === undefined) return;
       this.isTrimmed = true;
-      for (const name of this.items.keys()) if (parseInt(name, 36) < head) this.items.delete(name);
+      for (const name of this.items.keys()) if (parseInt(name, 10) < head) this.items.delete(name);
     } else {
       this.use(undefined);
       this.inline = text ?? undefined;
@@ -69,12 +69,14 @@ export function collectionsInTails(
 ): TailContent {
   const fragments = new Map<string, Fragment>();
   for (const { writes, request } of changes) {
+    // A call removes items before it writes anything. What it deletes after that is garbage.
+    let isSweep = request === undefined;
     for (const write of writes) {
       const [key, text] = write;
       if (!isCollectionKey(key)) continue;
       const item = parseItemKey(key), headerKey = item?.headerKey ?? key;
-      // Only the sweep of garbage deletes items without a request.
-      if (item !== undefined && request === undefined && text === null) continue;
+      if (text !== null) isSweep = true;
+      else if (item !== undefined && isSweep) continue;
       if (!fragments.has(headerKey)) fragments.set(headerKey, new Fragment());
       const fragment = fragments.get(headerKey)!;
       if (item === undefined) fragment.writeHeader(write);
