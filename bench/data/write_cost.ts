@@ -44,7 +44,7 @@ export async function costByCallers(
   const sides = await startedTogether(Object.fromEntries(
     Object.entries(subjects).map((
       [name, subject],
-    ) => [name, startMembers(subject, cleanup, subject.project, 64, false) as Promise<Writer[]>]),
+    ) => [name, startMembers(subject, cleanup, subject.project, false) as Promise<Writer[]>]),
   ));
   const run = (ms: number, processes: number, callers: number) =>
     alternate(sides, 2 * Math.ceil(ms / SLICE_MS / 2), (side) => slice(side, processes, callers));

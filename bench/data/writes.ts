@@ -4,7 +4,6 @@ import { forInstalled } from "../commands.ts";
 import { startedTogether } from "../slices.ts";
 import { type Bench, ratesByCallers, type Rows } from "./harness.ts";
 import type { Done } from "./load.ts";
-import type { functions as model } from "./model.ts";
 import { startRedisClients } from "./redis.ts";
 import type { functions as writer } from "./writer.ts";
 
@@ -12,20 +11,18 @@ import type { functions as writer } from "./writer.ts";
 type Side = readonly Remote<{ write(callers: number, ms: number): Promise<Done> }>[];
 
 const OURS = "`set`";
+const PARTITIONS = 64;
 
 /**
  * Three members that call themselves, beside earlier releases and three clients of Redis with two
- * replicas. In memory, also beside three partitions and a model of the messages.
+ * replicas.
  */
 export async function writes(bench: Bench, onDisk: boolean): Promise<Rows> {
   await using cleanup = new AsyncDisposableStack();
   const { current, releases } = await bench.projects();
-  const join = (project: URL, partitions: number) =>
-    startMembers(bench, cleanup, project, partitions, onDisk);
-  const starts: Record<string, Promise<Side>> = { [OURS]: join(current, 64) };
-  if (!onDisk) starts["`set`, three partitions"] = join(current, 3);
-  for (const [name, project] of releases) starts[`\`set\` of ${name}`] = join(project, 64);
-  if (!onDisk) starts["model"] = startModel(bench, cleanup);
+  const join = (project: URL) => startMembers(bench, cleanup, project, onDisk);
+  const starts: Record<string, Promise<Side>> = { [OURS]: join(current) };
+  for (const [name, project] of releases) starts[`\`set\` of ${name}`] = join(project);
   starts["Redis: `SET`, `WAIT 2`"] = startRedisClients(bench, onDisk)
     .then((redis) => cleanup.use(redis).clients);
   const sides = await startedTogether(starts);
@@ -48,7 +45,6 @@ export async function startMembers(
   { command }: Pick<Bench, "command">,
   cleanup: AsyncDisposableStack,
   project: URL,
-  partitions: number,
   onDisk: boolean,
 ): Promise<Remote<typeof writer>[]> {
   const dir = onDisk ? await Deno.makeTempDir() : undefined;
@@ -58,16 +54,7 @@ export async function startMembers(
   const installed = forInstalled(command);
   const all = seeds.map(() => cleanup.use(startRemote<typeof writer>(installed, program)));
   await Promise.all(
-    all.map((one, i) => one.call("join", seeds[i]!, seeds, partitions, dir && `${dir}/${i}`)),
+    all.map((one, i) => one.call("join", seeds[i]!, seeds, PARTITIONS, dir && `${dir}/${i}`)),
   );
-  return all;
-}
-
-async function startModel({ command }: Bench, cleanup: AsyncDisposableStack): Promise<Side> {
-  const ports = await freePorts(3);
-  const program = new URL("./model.ts", import.meta.url);
-  const all = ports.map(() => cleanup.use(startRemote<typeof model>(command, program)));
-  await Promise.all(all.map((one, i) => one.call("listen", i, ports[i]!)));
-  await Promise.all(all.map((one) => one.call("connect", ports)));
   return all;
 }
