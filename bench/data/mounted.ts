@@ -3,8 +3,9 @@ import { type Bench, Members, type Rows, SLICE_MS, together, turnsOf, WARM_MS } 
 
 /** Writes a second by members from `join()`, and by members in the runtime's default server. */
 export async function mounted(bench: Bench): Promise<Rows> {
-  await using joined = new Members(bench);
-  await using embedded = new Members(bench, { isMounted: true });
+  const secret = crypto.randomUUID();
+  await using joined = new Members(bench, { secret });
+  await using embedded = new Members(bench, { secret, isMounted: true });
   const rate = async ({ all }: Members, processes: number, callers: number, ms: number) => {
     const writes = all.slice(0, processes).map((one) => one.call("write", callers, ms));
     return (await together(writes))["a second"]!;

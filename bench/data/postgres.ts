@@ -54,7 +54,7 @@ export async function postgresWrites(bench: Bench): Promise<Rows> {
   await server.sql(
     'CREATE TABLE plain (key text COLLATE "C" PRIMARY KEY, value text) WITH (fillfactor = 70)',
   );
-  await join(all, server);
+  await join(all, server, crypto.randomUUID());
   await rate(all, "upsert", 600, WARM_MS / 2);
   for (const callers of [600, 24]) await rate(all, "set", callers, WARM_MS);
   const measure = async (kind: "set" | "upsert", callers: number) => {
