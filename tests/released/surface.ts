@@ -124,7 +124,9 @@ function arityOf({ params = [] }: Signature): number {
 
 /** Describes each change that can break a program written against `released`. */
 export function breakingChanges(released: Surface, current: Surface): readonly string[] {
-  const changes = Object.keys(released).filter((name) => !(name in current))
+  // The tasks of benchmarks are no released interface.
+  const changes = Object.keys(released)
+    .filter((name) => !(name in current) && !name.startsWith("deno task bench:"))
     .map((name) => `${name} was removed`);
   for (const [name, required] of Object.entries(current)) {
     const before = released[name];

@@ -54,3 +54,13 @@ describe("breakingChanges()", withDenoDoc, () => {
     });
   }
 });
+
+describe("a removed task", () => {
+  it("is a breaking change, unless it is one of the bench: tasks", () => {
+    const released = { "deno task bench": 0, "deno task bench:sets": 0, "deno task demo": 0 };
+    assertEquals(breakingChanges(released, {}), [
+      "deno task bench was removed",
+      "deno task demo was removed",
+    ]);
+  });
+});

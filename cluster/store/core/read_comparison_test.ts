@@ -65,7 +65,8 @@ describe("a comparison for reads", () => {
 
   it("takes equal marks on different timelines for different changes", () => {
     const keysAfterFork = (position) => {
-      const timeline = { id: "t", parent: "", fork: { position, epoch: 1 }, version: 1 };
+      const fork = { position, epoch: LOG[position - 1][0] };
+      const timeline = { id: "t", parent: "", fork, version: 1 };
       const leader = leaderAt({ position: 3, epoch: 2 }, [timeline]);
       return reportTail(replicaOf(LOG, 2), leader)?.keys.length;
     };
