@@ -80,7 +80,13 @@ export class Machines implements Workload {
     const stores = this.#storage(options, sim);
     if (this.coordination === "raft") {
       const snapshotEntries = this.#snapshotEntries;
-      return new RaftStrategy({ ...options, leaseMs, snapshotEntries, stores: stores! });
+      return new RaftStrategy({
+        ...options,
+        leaseMs,
+        snapshotEntries,
+        stores: stores!,
+        dir: "dir",
+      });
     }
     const client = this.#etcd.client(addr, sim);
     return new ExternalStrategy({
