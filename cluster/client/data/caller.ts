@@ -8,7 +8,7 @@ import { RELEASE } from "../../../kit/release.ts";
 import { StoppedError } from "../../../kit/stopped_error.ts";
 import type { ClientLink, ServiceClient } from "../../member/client_service.ts";
 import { MAX_STALLED, type Routing } from "../../member/relay/protocol.ts";
-import { hasFeature, levelFor } from "../../coordination/core/features.ts";
+import { hasAllFeatures, hasFeature, levelFor } from "../../coordination/core/features.ts";
 import { NO_STATE, type State } from "../../coordination/core/state.ts";
 import { timingOf } from "../../coordination/core/timing.ts";
 import type { Caller, Endpoint } from "../../coordination/engine.ts";
@@ -34,8 +34,6 @@ import { Session } from "./session.ts";
 /** The member is asked about the partitions whose calls have waited this long. */
 const STALL_MS = 200;
 const REPORT_INTERVAL_MS = 1_000;
-/** The feature of the highest level for which a client refuses calls by itself. */
-const LATEST_FEATURE = "collections";
 const UNEXPLAINED: Cause = ["timeout", "no response came. Check the members' load and connections"];
 
 /** What the handles of a client run on. */
@@ -89,7 +87,7 @@ export class ClientCaller implements ServiceClient<never> {
       running: (action) => {
         if (this.requests.isClosed) throw new StoppedError(action);
         // A call that the level of a lost link refuses would otherwise never learn of an upgrade.
-        if (!hasFeature(this.data, LATEST_FEATURE) && !this.session.link) this.#reconnect();
+        if (!this.session.link && !hasAllFeatures(this.data)) this.#reconnect();
         return this;
       },
     };

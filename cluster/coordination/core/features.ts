@@ -177,3 +177,8 @@ export function levelFor(feature: Feature): number {
 export function hasFeature(cluster: { readonly level?: number }, feature: Feature): boolean {
   return (cluster.level ?? 1) >= LEVELS[feature];
 }
+
+/** Whether the cluster has reached the highest level of this release. */
+export function hasAllFeatures(cluster: { readonly level?: number }): boolean {
+  return Object.values(LEVELS).every((level) => (cluster.level ?? 1) >= level);
+}

@@ -40,9 +40,8 @@ export function defaultMaxDataBytes(): number {
 }
 
 /** The heap limit or the container's memory, whichever is less. */
-export function processLimitBytes(): number {
-  const { heapLimitBytes, containerLimitBytes } = processMemory();
-  return Math.min(heapLimitBytes, containerLimitBytes);
+export function processLimitBytes(memory: ProcessMemory = processMemory()): number {
+  return Math.min(memory.heapLimitBytes, memory.containerLimitBytes);
 }
 
 /**

@@ -4,7 +4,7 @@
  * @module
  */
 import { CALL_TIMEOUT_MS } from "../../../coordination/core/timing.ts";
-import type { ProcessMemory } from "../../../store/memory/default_budget.ts";
+import { processLimitBytes, type ProcessMemory } from "../../../store/memory/default_budget.ts";
 import type { Clock } from "../../../../kit/clock.ts";
 import { type Chain, chains } from "../chain.ts";
 import { HistorySize, OPENING_BYTES } from "../history_size.ts";
@@ -104,9 +104,8 @@ export class Admission {
   }
 
   #separateSlow(): void {
-    const { heapLimitBytes, containerLimitBytes } = this.#memory();
     const beforeMs = this.#clock.now() - SLOW_AFTER_MS;
-    let freeBytes = SLOW_SHARE * Math.min(heapLimitBytes, containerLimitBytes);
+    let freeBytes = SLOW_SHARE * processLimitBytes(this.#memory());
     for (const socket of this.#slow) {
       const { unreadBytes } = socket;
       if (unreadBytes > CAUGHT_UP_BYTES) freeBytes -= unreadBytes;

@@ -1,4 +1,4 @@
-import type { ProcessMemory } from "../../../store/memory/default_budget.ts";
+import { processLimitBytes, type ProcessMemory } from "../../../store/memory/default_budget.ts";
 import { MIB, MIN_OBJECTS_BEFORE_REFUSAL } from "../limits.ts";
 
 /** The library's part of an activation, and a little state of the application. */
@@ -77,8 +77,7 @@ export class ActivationLimit {
   }
 
   get #capacity(): number {
-    const { heapLimitBytes, containerLimitBytes } = this.#memory();
-    const bytes = MEMORY_SHARE * Math.min(heapLimitBytes, containerLimitBytes);
+    const bytes = MEMORY_SHARE * processLimitBytes(this.#memory());
     return Math.max(MIN_LIMIT, Math.floor(bytes / ACTIVATION_BYTES));
   }
 }
