@@ -4,7 +4,7 @@
  * @module
  */
 import type { Salvaged } from "../cluster/member/backup/salvage/salvage.ts";
-import { pathOf, type Source } from "../cluster/member/backup/salvage/sources.ts";
+import { isSetAside, pathOf, type Source } from "../cluster/member/backup/salvage/sources.ts";
 
 const MAX_SHOWN_KEYS = 20;
 
@@ -23,7 +23,7 @@ export interface SalvageReport {
   readonly used: readonly FolderPartitions[];
   /** The partitions that no folder had. Without a state, only those below the highest one found. */
   readonly missing: readonly number[];
-  /** Those of them in which the state lists data. */
+  /** Those of them in which the state lists data, if it describes the folders' history. */
   readonly missingWithData: readonly number[] | null;
   readonly damaged: readonly { readonly file: string; readonly problem: string }[];
   /** The partitions whose part of a snapshot has the damage. */
@@ -36,6 +36,8 @@ export interface SalvageReport {
   readonly deleted: Salvaged["deleted"];
   /** Whether the folders are tails, so that the backup has only the entries that their writes set. */
   readonly tailsOnly: boolean;
+  /** Whether all folders were set aside, so that the state is of the cluster that continued without them. */
+  readonly setAside: boolean;
   /** Other data in the members' directories. */
   readonly notRead: readonly string[];
 }
@@ -55,12 +57,13 @@ export function reportOf(
   const found = new Set(replicas.map(({ partition }) => partition));
   const missing = Array.from({ length: records?.length ?? replicas.at(-1)!.partition }, (_, i) => i)
     .filter((partition) => !found.has(partition));
+  const setAside = sources.every(isSetAside);
   return {
     state: saved?.path ?? null,
     partitions: records?.length ?? null,
     used: byFolder(replicas),
     missing,
-    missingWithData: records === undefined
+    missingWithData: records === undefined || setAside
       ? null
       : missing.filter((partition) => records[partition]!.storeGeneration !== undefined),
     damaged: damages.map(({ path, how }) => ({ file: path, problem: how })),
@@ -69,6 +72,7 @@ export function reportOf(
     diverged: byFolder(diverged),
     deleted,
     tailsOnly: replicas[0]!.isTail,
+    setAside,
     notRead,
   };
 }
@@ -86,6 +90,8 @@ export function linesOf(report: SalvageReport): readonly string[] {
       : coverageOf(report),
     state === null
       ? "The backup has no settings and no policies: found no readable state.json or member.json with this cluster's state."
+      : report.setAside
+      ? `Settings and policies are from ${state}, and may have changed since the files were set aside.`
       : `Settings and policies are from ${state}.`,
     ...damaged.map(({ file, problem }) =>
       `${file} ${problem}: only what precedes the damage was read.`
@@ -115,7 +121,7 @@ function describeDeletion(
 }
 
 function coverageOf({ partitions, used, missing, missingWithData }: SalvageReport): string[] {
-  if (missingWithData === null) {
+  if (partitions === null) {
     const highest = Math.max(...used.map(({ partitions }) => partitions.at(-1)!));
     const gaps = missing.length > 0 ? `${named(missing)}, or ` : "";
     return [
@@ -123,6 +129,13 @@ function coverageOf({ partitions, used, missing, missingWithData }: SalvageRepor
     ];
   }
   if (missing.length === 0) return [`Found every partition (${partitions}).`];
+  if (missingWithData === null) {
+    return [
+      `No folder had ${
+        named(missing)
+      }. If other members have set files aside at the same time, add those folders, but not their directories.`,
+    ];
+  }
   const withData = new Set(missingWithData);
   const unused = missing.filter((partition) => !withData.has(partition));
   return [

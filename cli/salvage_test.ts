@@ -174,6 +174,17 @@ describe("salvage", needs("posix", "net", "read", "write", "run", "env", "sys"),
     assert(await tokenOf(fresh) > Math.max(had.token, had.state.version));
   });
 
+  it("does not judge files that were set aside by their member's state", SLOW, async () => {
+    fs.cpSync(`${cwd}/lost/b`, `${cwd}/continued`, { recursive: true });
+    fs.cpSync(`${cwd}/lost/a/data`, `${cwd}/continued/aside/data-2`, { recursive: true });
+    const { missing, missingWithData } = await json("aside", "continued/aside/data-2");
+    assertEquals([missing.length, missingWithData], [2, null]);
+    const { out } = await run(0, "salvage", "aside", "continued/aside/data-2");
+    assertMatch(out, /No folder had partitions [\d, -]+\. If other .* but not their directories/);
+    assertStringIncludes(out, "may have changed since the files were set aside");
+    assert(!out.includes("held data"), out);
+  });
+
   it("names a damaged file and writes nothing, unless it may use a part", SLOW, async () => {
     fs.cpSync(`${cwd}/lost/a/data`, `${cwd}/bad`, { recursive: true });
     const name = fs.readdirSync(`${cwd}/bad`).filter((one) => one.startsWith("log-")).sort().at(-1);

@@ -27,6 +27,11 @@ export function isStoreFile(path: string): boolean {
   return STORE_FILE.test(basename(path));
 }
 
+/** Whether a source holds a history that its member has left, which the member's state does not describe. */
+export function isSetAside({ directory }: Source): boolean {
+  return ASIDE_FOLDER.test(basename(directory));
+}
+
 /** The directory of the member that wrote a source, or the source's own if it was moved. */
 export function memberDirectoryOf({ directory }: Source): string {
   const parent = dirname(directory);
