@@ -9,15 +9,25 @@ import { AsyncResource } from "node:async_hooks";
 /** Before Node 24, `enterWith()` writes to the current resource, so calls must not share one. */
 const STORES_ON_RESOURCE = parseInt(globalThis.process.versions.node) < 24;
 
+/** Jest's `--detectOpenHandles` reports each resource that is still reachable, unless `hasRef()` is false. */
+class Scope extends AsyncResource {
+  constructor() {
+    super("ck-cluster");
+  }
+
+  hasRef(): boolean {
+    return false;
+  }
+}
+
 /** Runs a function in one fixed context, and returns its result. */
 export type RunInContext = <T>(code: () => T) => T;
 
 /** Captures the caller's context, for code that runs later on that caller's behalf. */
 export function captureContext(): RunInContext {
-  const scope = new AsyncResource("ck-cluster");
+  const scope = new Scope();
   if (!STORES_ON_RESOURCE) return (code) => scope.runInAsyncScope(code);
-  return (code) =>
-    scope.runInAsyncScope(() => new AsyncResource("ck-cluster").runInAsyncScope(code));
+  return (code) => scope.runInAsyncScope(() => new Scope().runInAsyncScope(code));
 }
 
 /** Runs a function in the context in which the library was loaded, outside any request. */

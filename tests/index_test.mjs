@@ -320,6 +320,7 @@ import "../gossip/tags_test.ts";
 import "../kit/addresses_test.ts";
 import "../kit/base64_test.ts";
 import "../kit/clock_test.ts";
+import "../kit/context_test.ts";
 import "../kit/files/inline_sync_test.ts";
 import "../kit/files/node_file_system_test.ts";
 import "../kit/guard_test.ts";
