@@ -7,7 +7,6 @@
  * - `encryption`: writes with and without it.
  * - `mounted`: writes in a default server, beside `join()`.
  * - `mixed`: default reads with 5 % writes, and a Hono route that reads twice, beside Redis.
- * - `queue-clients`: a queue whose workers are clients, beside BullMQ on Redis.
  * - `postgres-writes`: writes with `persist`, beside upserts.
  * - `postgres-idle`: the traffic between idle members and PostgreSQL.
  *
@@ -24,7 +23,6 @@ import type { Bench, Rows } from "./data/harness.ts";
 import { encryption } from "./data/encryption.ts";
 import { mounted } from "./data/mounted.ts";
 import { postgresIdle, postgresWrites } from "./data/postgres.ts";
-import { clientWorkers } from "./data/queue.ts";
 import { readMostly } from "./data/read_mostly.ts";
 import { writes } from "./data/writes.ts";
 import { installedProjects, releasesNamed } from "./installed.ts";
@@ -35,7 +33,6 @@ const parts = new Map<string, (bench: Bench) => Promise<Rows>>([
   ["mounted", mounted],
   ["encryption", encryption],
   ["mixed", readMostly],
-  ["queue-clients", clientWorkers],
   ["postgres-writes", postgresWrites],
   ["postgres-idle", postgresIdle],
 ]);
