@@ -66,6 +66,13 @@ describe("the manual's pages", needs("read"), () => {
     assertEquals([...matches(launcher), ...matches(/(npm|(?<!add )jsr):@ck\/cluster/g)], []);
   });
 
+  it("keep the member open in the programs that a server starts from", () => {
+    const closing = codeBlocks().filter(({ page, code, isSkipped }) =>
+      page.startsWith("docs/guides/") && isSkipped && /await using \w+ = await Cluster/.test(code)
+    );
+    assertEquals(closing, []);
+  });
+
   it("decode no chunk of a stream alone, which would damage a split character", () => {
     assertEquals(matches(/decode\(chunk\)/g), []);
   });

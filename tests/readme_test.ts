@@ -61,6 +61,7 @@ describe("the manual", needs("read"), () => {
     const files = [...manualFiles(), "LICENSE"];
     const isMissing = (path) => !files.some((file) => `${file}/`.startsWith(`${path}/`));
     assertEquals([...links(text("README.md")), ...pagesIn("docs/")].filter(isMissing), []);
+    assert(/^> .*\.$/m.test(llmsText()), "the summary is made of whole sentences");
     assertEquals(links(llmsText()).sort(), files.filter((file) => file.endsWith(".md")).sort());
   });
 

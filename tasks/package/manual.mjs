@@ -74,7 +74,9 @@ export function contents() {
 
 /** The text of `llms.txt`, in the format of https://llmstxt.org. */
 export function llmsText() {
-  const [heading, purpose] = text("README.md").split("\n\n");
+  const [heading, opening] = text("README.md").split("\n\n");
+  // The paragraph's last words introduce the commands that follow it.
+  const purpose = opening.replace(/(?<=\.)\s[^.]*:$/, "");
   const item = ({ title, path, subject }) =>
     `- [${title}](${path})${subject ? `: ${subject}` : ""}`;
   const sections = contents().map(({ title, pages }) =>

@@ -33,7 +33,8 @@ export interface Channel<T> {
   publish(message: T, options?: CallOptions): Promise<void>;
   /**
    * Calls `listener` with each message. Resolves when later publishes on any member will reach it,
-   * or else cause `onGap`. An unreachable member delays that by at most two leases.
+   * or else cause `onGap`. An unreachable member delays that by at most two leases. Messages that
+   * arrive meanwhile are delivered too, so `listener` can run before the subscription is returned.
    *
    * Objects and arrays arrive frozen. If the listener returns a promise, the next message waits for
    * it, and may be overtaken by those of other subscriptions. Its errors are logged.
