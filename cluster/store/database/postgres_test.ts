@@ -193,14 +193,16 @@ describe("persistence in a real PostgreSQL", needsPostgres(), () => {
         compact: () => (storage.clear(), storage.append("all")),
         read: () => storage.entries().toArray(),
       })).get("k");
-    const a = await join("a", { partitions: 1 });
+    // The other tests share this event loop, and an object's call fails if its lease lapses.
+    const lease = { leaseMs: 10_000 };
+    const a = await join("a", { partitions: 1 }, lease);
     const log = logOf(a);
     await log.fill(5_000);
     internalsOf(a, "test").running("test").data.leading(0).settled = () => new Promise(() => {});
     await log.compact();
     await a.close();
     assert(await rows() > 500, "the sweep has not ended");
-    const b = await join("b", { partitions: 1 });
+    const b = await join("b", { partitions: 1 }, lease);
     assertEquals(await logOf(b).read(), [["#000000000005001", "all"]]);
     await eventually(async () => assertEquals(await rows(), 2));
   });
