@@ -58,6 +58,7 @@ async function measure(leaseMs: number): Promise<void> {
   const options = JSON.stringify({
     leaseMs,
     endpoints,
+    secret: crypto.randomUUID(),
     seeds: ports.map((port) => `127.0.0.1:${port}`),
   });
   const start = (i: number) => cleanup.use(new Member([...command, `${ports[i]}`, options]));

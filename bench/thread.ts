@@ -55,12 +55,14 @@ async function measure(runtime: string): Promise<void> {
   const join = async (options: object, file = `${rootFolder}dist/mod.js`): Promise<Copies> => {
     const copies = start();
     const seeds = (await freePorts(3)).map((port) => `127.0.0.1:${port}`);
+    const secret = crypto.randomUUID();
     await Promise.all(
       copies.map((copy, i) =>
         copy.call("join", pathToFileURL(file).href, {
           ...options,
           listen: seeds[i]!,
           seeds,
+          secret,
           rebalanceDelayMs: 0,
         })
       ),

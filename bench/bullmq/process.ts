@@ -46,7 +46,7 @@ function threadCpuMs(): number {
 /** The functions that the parent calls. */
 export const functions = {
   async join(listen: string, seeds: string[], connectionString: string | null): Promise<void> {
-    const options = { listen, secret: SECRET, encryption: "off", maxDataBytes: 2 ** 31 } as const;
+    const options = { listen, secret: SECRET, maxDataBytes: 2 ** 31 };
     cluster = await Cluster.join(
       connectionString === null ? { ...options, seeds } : {
         ...options,
@@ -61,7 +61,7 @@ export const functions = {
     cluster.health.ready && cluster.replicas(key).length === count,
   isLeader: (key: string): boolean => cluster.leader(key)?.name === cluster.self.name,
   async useClient(endpoints: string[]): Promise<void> {
-    const client = await createClient({ endpoints, secret: SECRET, encryption: "off" });
+    const client = await createClient({ endpoints, secret: SECRET });
     setDefaultBackendFactory(bullmqBackend(client));
   },
   useRedis(port: number): void {

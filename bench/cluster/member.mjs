@@ -3,13 +3,14 @@
  * changed, and what it sees. Plain JavaScript, as reading TypeScript would cost Node more than the member does.
  */
 const [port, json] = globalThis.Deno?.args ?? process.argv.slice(2);
-const { leaseMs, seeds, endpoints } = JSON.parse(json);
+const { leaseMs, seeds, endpoints, secret } = JSON.parse(json);
 const say = (what) => console.log(JSON.stringify({ atMs: Date.now(), ...what }));
 const silent = () => {};
 const { Cluster, etcd, raft } = await import(new URL("../../dist/mod.js", import.meta.url).href);
 const cluster = await Cluster.join({
   name: `m${port}`,
   listen: `127.0.0.1:${port}`,
+  secret,
   ...endpoints
     ? { clusterName: "bench", coordination: etcd({ endpoints, leaseMs }) }
     : { seeds, coordination: raft({ leaseMs }) },

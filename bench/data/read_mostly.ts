@@ -14,7 +14,8 @@ const CONNECTIONS = 60;
 export async function readMostly(bench: Bench): Promise<Rows> {
   installPeers();
   const seeds = await freePorts(3);
-  const store = await measure(bench, (one, i) => one.call("join", seeds[i]!, seeds));
+  const secret = crypto.randomUUID();
+  const store = await measure(bench, (one, i) => one.call("join", seeds[i]!, seeds, secret));
   await using redis = await startRedis();
   return { store, Redis: await measure(bench, (one) => one.call("connect", redis.port)) };
 }

@@ -9,8 +9,8 @@ const TTL_MS = 3_600_000;
 let backend: Backend;
 
 export const functions = {
-  async join(port: number, seeds: readonly number[]) {
-    await member.join({ port, seeds });
+  async join(port: number, seeds: readonly number[], secret: string) {
+    await member.join({ port, seeds, secret });
     await member.settled(seeds.length);
     backend = cluster.store("load", { ttlMs: TTL_MS });
   },

@@ -13,6 +13,7 @@ import { untilAborted } from "../../kit/scheduling/clock_waits.ts";
 import { exclusive, once } from "../../cluster/services/jobs/mod.ts";
 import { serveCalls } from "../../tests/support/remote.ts";
 
+const SECRET = "a secret of the benchmark";
 const RENDER_MS = 5;
 const KEEP_ALIVE_MS = 75_000;
 
@@ -85,11 +86,11 @@ export const functions = {
     connectionString: string | null,
   ): Promise<void> {
     const shared = connectionString === null
-      ? {}
-      : { clusterName: "overload", coordination: postgres({ connectionString }) };
+      ? { secret: SECRET }
+      : { secret: SECRET, clusterName: "overload", coordination: postgres({ connectionString }) };
     const others = connectionString === null ? seeds : [];
     cluster = options.isMounted
-      ? new Cluster({ ...shared, advertiseAddr: listen, secret: "a secret of the benchmark" })
+      ? new Cluster({ ...shared, advertiseAddr: listen })
       : await Cluster.join({ ...shared, listen, seeds: others, thread: thread === true });
     const [sessions, hits] = [cluster.store("sessions"), cluster.store<number>("hits")];
     await serve(options, async (key) => {
