@@ -9,7 +9,7 @@
 export const REGRESSION_SEEDS: Readonly<Record<string, readonly number[]>> = {
   bullmq: [204642247],
   clocks: [990022, 929387299],
-  deploys: [3, 59, 741526394],
+  deploys: [3, 59, 204630507, 741526394],
   disks: [7100167, 7100264, 9226168, 9226175, 9426168, 9526143],
   etcd: [11001070],
   lasting: [5013, 5029],

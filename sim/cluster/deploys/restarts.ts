@@ -10,6 +10,7 @@ const FAILOVER_MS = 15_000;
 /** Below the time after which a member misses its quorum, on the slowest network. */
 const LAST_STOP_MS = 1_500;
 const SETTLE_MS = 90_000;
+const MIN_REPLICAS = 2;
 
 /** Restarts one member during a failure, and then all members. The cluster must be healthy. */
 export async function restart(fleet: Fleet): Promise<undefined> {
@@ -36,8 +37,11 @@ async function restartDuringFailure(fleet: Fleet, restarted: Process): Promise<v
     const { ready, reasons } = world.living.get(restarted.addr)!.cluster.health;
     return ready ? undefined : `a restart and one failure have cost the majority: ${reasons}`;
   });
+  // A member without weight holds no replica, and writes rightly wait for a second one.
+  const canWrite = fleet.running.filter(({ weight }) => weight > 0).length >= MIN_REPLICAS;
+  if (!canWrite) world.start(controller);
   await fleet.checkService(restarted, FAILOVER_MS);
-  world.start(controller);
+  if (canWrite) world.start(controller);
 }
 
 async function restartAll(fleet: Fleet): Promise<void> {
