@@ -11,6 +11,7 @@ import { promisify } from "node:util";
 import { Cluster } from "../cluster/mod.ts";
 import { eventually } from "../cluster/coordination/etcd/client/_harness.ts";
 import { clusterOf, range } from "../cluster/store/_harness.ts";
+import { clients } from "../tests/support/callers.ts";
 import { operation } from "../cluster/store/core/operation.ts";
 import { runtimeOf } from "../cluster/store/wal/_harness.ts";
 import { needs } from "../tests/_needs.ts";
@@ -411,9 +412,11 @@ describe("sessionStore", () => {
       const changed = Object.assign(await call(here, "get", "id") ?? { ...data }, { user });
       const saved = call(here, "set", "id", changed);
       // This read follows the write on its connection, and waits for nothing.
-      await new Promise((resolve, reject) =>
-        plane.route(writer.partition("id"), operation("get", "other"), { resolve, reject })
-      );
+      await (clients.of
+        ? writer.store("other").get("id", { from: "leader" })
+        : new Promise((resolve, reject) =>
+          plane.route(writer.partition("id"), operation("get", "other"), { resolve, reject })
+        ));
       assertEquals((await call(there, "get", "id"))?.user, user);
       await saved;
     }
