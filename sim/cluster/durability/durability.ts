@@ -6,16 +6,20 @@ import { Deletions, type DiskWorld } from "./deletions.ts";
 
 /** The last file of a folder that waits for an operator. */
 const REASON_FILE = /(^|\/)aside\/(data|raft)-\d+\/why\.txt$/;
+const UNPROVEN_HISTORY = "has continued from a history that lacks commits";
 
 /**
  * The two checks that no documented loss excuses, for clusters with timelines. A member deletes no
- * write that only it has, and sets nothing aside while all disks are intact.
+ * write that only it has, and sets nothing aside while all disks are intact, unless it was away
+ * during the upgrade to timelines.
  */
 export class Durability {
   readonly #world: DiskWorld;
   readonly #deletions: Deletions;
   /** The members whose data an operator has given up. */
   readonly #removed = new Set<string>();
+  /** The members that were up when a cluster with data got timelines, until all are in sync again. */
+  #presentAtUpgrade: ReadonlySet<string> | undefined;
   #hasTimelines = false;
   #isIntact = true;
   violation: string | undefined;
@@ -38,6 +42,10 @@ export class Durability {
   committed(state: State): void {
     if (this.#hasTimelines || !hasFeature(state, "timelines")) return;
     this.#hasTimelines = true;
+    if (state.partitions.some(({ hasData }) => hasData)) {
+      const present = state.members.filter(({ session }) => session !== undefined);
+      this.#presentAtUpgrade = new Set(present.map(({ name }) => name));
+    }
     // Without timelines a member may have set data aside in doubt.
     this.#isIntact &&= this.#findAside() === undefined;
   }
@@ -63,6 +71,7 @@ export class Durability {
   repaired(): void {
     this.#isIntact = true;
     this.#removed.clear();
+    this.#presentAtUpgrade = undefined;
   }
 
   /** Only an operator deletes such a folder, so the cluster could not end healthy. */
@@ -74,11 +83,14 @@ export class Durability {
   #findAside(): string | undefined {
     const world = this.#world;
     for (const [addr, disk] of world.dataDisks()) {
-      const path = disk.names.find((one) => REASON_FILE.test(one));
-      if (path === undefined) continue;
       const name = world.slots.find((slot) => slot.addr === addr)?.name ?? addr;
-      const why = new TextDecoder().decode(disk.read(path)).trim();
-      return `${name} has set aside ${path.replace("/why.txt", "")}, as ${why}`;
+      // Its replicas have no timelines, so nothing proves them once the leaders have forgotten their epochs.
+      const missedUpgrade = this.#presentAtUpgrade?.has(name) === false;
+      for (const path of disk.names.filter((one) => REASON_FILE.test(one))) {
+        const why = new TextDecoder().decode(disk.read(path)).trim();
+        if (missedUpgrade && why.includes(UNPROVEN_HISTORY)) continue;
+        return `${name} has set aside ${path.replace("/why.txt", "")}, as ${why}`;
+      }
     }
     return undefined;
   }
