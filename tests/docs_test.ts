@@ -331,6 +331,85 @@ const PROGRAMS = [
       ),
   },
   {
+    page: "docs/guides/embedding.md",
+    name: "a member behind listen() hands its data off on SIGTERM",
+    blocks: ["cluster.routes().fetch"],
+    test: (code) =>
+      run(
+        `${code}await cluster.store("s").set("k", "kept");
+      const other = await Cluster.join({
+        listen: "127.0.0.1:0", seeds: ["127.0.0.1:3000"], closeOnSignals: false,
+      });
+      process.on("SIGTERM", () => {}); // or the process ends with the first member
+      other.addEventListener("down", async ({ detail }) => {
+        console.log("planned", detail.planned, await other.store("s").get("k"));
+      });
+      process.kill(process.pid, "SIGTERM");`,
+        /planned true kept/,
+      ),
+  },
+  {
+    page: "docs/guides/embedding.md",
+    name: "a module that is loaded again finds its data",
+    blocks: ['"loads"'],
+    async test(code) {
+      const folder = await saved("loads", [`// app.ts\n${await isolated(code)}`]);
+      await prints(
+        `for (const load of [1, 2]) await import("${folder}app.ts?" + load);`,
+        /load 1\n[^]*load 2\n/,
+      );
+    },
+  },
+  {
+    page: "docs/guides/grpc-import-export.md",
+    name: "an import replaces entries only if told to, and an export resumes",
+    on: "Node",
+    blocks: ["pauseRebalancing", "ConnectError", "function download"],
+    test(replace, refused, download) {
+      const { code } = codeBlocks().find(({ code }) => code.includes("// Any other program."));
+      return run(
+        `${code}${replace}${refused}${download}
+        tables.set(7, ["a", "b", "c"].map((key) => [key, Uint8Array.of(1)]));
+        const keys = [];
+        let isBroken = false;
+        const save = (key) => {
+          if (key === "b" && !isBroken) throw isBroken = true;
+          keys.push(key);
+        };
+        await download(save).catch(() => download(save));
+        console.log("saved", keys.join());`,
+        /AlreadyExists\n[^]*saved a,b,c\n/,
+      );
+    },
+  },
+  {
+    page: "docs/guides/own-data.md",
+    name: "notes in SQLite follow their partition to another member",
+    on: "Node",
+    blocks: ["notes.db"],
+    async test(code) {
+      using folder = temporaryFolder();
+      const module = await saved("notes", [
+        `// notes.ts\n${code.replace('"notes.db"', '":memory:"')}export { db };`,
+      ]);
+      await run(
+        `import { Cluster, raft } from "@ck/cluster";
+        async function join(name, seeds) {
+          const { provide, db } = await import("${module}notes.ts?" + name);
+          const coordination = raft({ dir: ${JSON.stringify(folder.path)} + "/" + name });
+          const options = { name, seeds, listen: "127.0.0.1:0", replicas: 1, partitions: 1 };
+          return { db, cluster: await Cluster.join({ ...options, provide, coordination }) };
+        }
+        const a = await join("a");
+        a.db.exec("INSERT INTO notes VALUES (0, 'ada', 'tea')");
+        const b = await join("b", [a.cluster.self.addr]);
+        await a.cluster.leave();
+        console.log("moved", JSON.stringify(b.db.prepare("SELECT * FROM notes").all()));`,
+        /moved \[{"partition":0,"key":"ada","text":"tea"}]/,
+      );
+    },
+  },
+  {
     page: "docs/reference/embedding.md",
     name: "a node in Express is joined",
     blocks: ["express()"],
@@ -478,6 +557,50 @@ function instrumented({ page, code, isSkipped }, index) {
 
 const ownPort = (_, end) => `{ listen: "127.0.0.1:0",${end ? " })" : ""}`;
 
+/** Programs that give a node one of the manual's own parts, and print "works". */
+const OWN_PARTS = [
+  [
+    "an algorithm",
+    "const modulo",
+    `const advertiseAddr = "127.0.0.1:7001";
+    const transport = memoryNetwork().transport(advertiseAddr);
+    const node = new Node({ name: "a", clusterName: "x", advertiseAddr, transport, sharder: modulo });
+    await node.start([]);
+    await node.changeState("participant");
+    console.log(node.sharder.lookup("user:42", 1)[0].name === "a" && "works");
+    await node.stop();`,
+  ],
+  [
+    "a gossip strategy",
+    "class Heartbeats",
+    `const network = memoryNetwork();
+    const seeds = ["127.0.0.1:7001", "127.0.0.1:7002"];
+    const options = { clusterName: "x", gossip, minClusterSize: 2 };
+    const nodes = seeds.map((name) =>
+      new Node({ ...options, name, advertiseAddr: name, transport: network.transport(name) })
+    );
+    await Promise.all(nodes.map((node) => node.start(seeds).then(() => node.ready)));
+    console.log(nodes.every(({ peers }) => peers.length === 2) && "works");
+    await Promise.all(nodes.map((node) => node.stop()));`,
+  ],
+  [
+    "a transport",
+    "function tunnelled",
+    `const network = memoryNetwork();
+    const via = (address: string) => address.replace(":7", ":9");
+    function nodeAt(name: string): Node {
+      const transport = tunnelled(network.transport(via(name)), via);
+      return new Node({ name, clusterName: "x", advertiseAddr: name, transport });
+    }
+
+    const [a, b] = [nodeAt("127.0.0.1:7001"), nodeAt("127.0.0.1:7002")];
+    await a.start([]);
+    await b.start(["127.0.0.1:7001"]);
+    console.log(b.peers.length === 2 && "works");
+    await Promise.all([a.stop(), b.stop()]);`,
+  ],
+];
+
 const PROCESSES = needs("posix", "net", "read", "write", "run", "env", "sys");
 
 describe("programs in the manual", PROCESSES, () => {
@@ -533,6 +656,16 @@ describe("programs in the manual", PROCESSES, () => {
       180_000,
     );
   });
+
+  for (const [name, part, program] of OWN_PARTS) {
+    it(`docs/modules/own-parts.md: ${name} works in a node`, () =>
+      prints(
+        `import { Node } from "@ck/cluster/membership";
+        import { memoryNetwork } from "@ck/cluster/transport";
+        ${codeBlocks().find(({ code }) => code.includes(part)).code}${program}`,
+        /^works$/m,
+      ));
+  }
 
   it("docs/modules/own-parts.md: a snapshot of many chunks restores every script", async () => {
     const { code } = codeBlocks().find(({ code }) => code.includes("class Notes"));
@@ -665,12 +798,33 @@ describe("programs in the manual", PROCESSES, () => {
     await prints(program, /three voters/);
   });
 
-  it("docs/modules/raft.md: a job goes on though clocks go wrong by hours", async () => {
+  it("docs/modules/raft.md: each run of a job is on one member, though clocks go wrong by hours", async () => {
     const page = readFileSync(`${root}docs/modules/raft.md`, "utf8");
     const [, code] = /## A job that runs on one node\n[^]*?```ts\n([^]*?)```/.exec(page);
     const wrong = `const { now } = Date;
       let hours = 8;
       Date.now = () => now() + 3_600_000 * (hours = -hours);`;
-    await prints(`${wrong}\n${code}\nconsole.log(done.length, "runs")`, /[3-9] runs/);
+    const program = `${wrong}
+      ${code}
+      import * as rafts from "@ck/cluster/raft";
+      import { memoryNetwork } from "@ck/cluster/transport";
+      const network = memoryNetwork();
+      const bootstrap = ["a", "b", "c"].map((id, i) => ({ id, address: "10.0.0." + (i + 1) + ":1" }));
+      const members = await Promise.all(bootstrap.map(async ({ id, address }) => {
+        const runs = new Runs();
+        const node = await rafts.RaftNode.open({
+          id, address, clusterName: "jobs", transport: network.transport(address), bootstrap,
+          log: new rafts.MemoryLogStore(), snapshots: new rafts.MemorySnapshotStore(),
+          stateMachine: runs, forwardProposals: true,
+        });
+        return { node, runs };
+      }));
+      const done = [];
+      const turns = members.map(({ node, runs }) => takeTurns(node, runs, 100, (run) => done.push(run)));
+      while (members.some(({ runs }) => runs.last < 3)) await setTimeout(10);
+      await Promise.all(members.map(({ node }) => node.close()));
+      await Promise.all(turns);
+      console.log(done.length, "runs,", done.length - new Set(done).size, "twice");`;
+    await prints(program, /[3-9] runs, 0 twice/);
   });
 });

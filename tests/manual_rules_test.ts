@@ -140,6 +140,11 @@ describe("the manual's pages", needs("read"), () => {
     );
   });
 
+  it("begin each section of a guide with code", () => {
+    const guides = manualPages().filter((page) => page.startsWith("docs/guides/"));
+    assertEquals(guides.flatMap((page) => text(page).match(/^## .*(?=\n\n(?!```))/gm) ?? []), []);
+  });
+
   it("list every exported value under its path, and no other", async () => {
     const listed = new Map();
     for (

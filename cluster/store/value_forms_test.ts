@@ -4,8 +4,7 @@ import fc from "fast-check";
 import { describe, it } from "node:test";
 import { runInNewContext } from "node:vm";
 import { encodeData } from "../services/queues/caller/data.ts";
-import { engineInternalsOf } from "../member/internals.ts";
-import { channel, queue } from "../../tests/support/callers.ts";
+import { channel, during, queue } from "../../tests/support/callers.ts";
 import { Cluster, memory } from "../../mod.ts";
 import { clusterOf, MIB } from "./_harness.ts";
 import { deepStoredFormOf } from "./value_forms.ts";
@@ -149,7 +148,7 @@ describe("class instances in values", () => {
     }
     await channel(a, "c").subscribe(heard.resolve);
     await channel(a, "c").publish(row());
-    assertEquals(await engineInternalsOf(a, "test").waiting(heard.promise), STORED);
+    assertEquals(await during(a, heard.promise), STORED);
     await assertRejects(() => store.update("k", () => Promise.resolve(1)), TypeError, "Promise");
     await assertRejects(() => channel(a, "c").publish(row({ n: NaN })), TypeError, "NaN");
   });

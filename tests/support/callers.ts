@@ -28,7 +28,8 @@ export function memberOnly(difference: keyof typeof DIFFERENCES): { skip?: strin
   return clients.of ? { skip: `not on a client: ${DIFFERENCES[difference]}` } : {};
 }
 
-function during<T>(member: Cluster, promise: Promise<T>): Promise<T> {
+/** Lets the member's virtual time pass until a promise settles. */
+export function during<T>(member: Cluster, promise: Promise<T>): Promise<T> {
   return engineInternalsOf(member, "test").waiting(promise);
 }
 
