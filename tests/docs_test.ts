@@ -332,20 +332,18 @@ const PROGRAMS = [
   },
   {
     page: "docs/guides/embedding.md",
-    name: "a member behind listen() hands its data off on SIGTERM",
+    name: "a member behind listen() hands its partitions off on SIGTERM",
     blocks: ["cluster.routes().fetch"],
     test: (code) =>
       run(
-        `${code}await cluster.store("s").set("k", "kept");
-      const other = await Cluster.join({
-        listen: "127.0.0.1:0", seeds: ["127.0.0.1:3000"], closeOnSignals: false,
+        `${code}const other = await Cluster.join({
+        name: "b", listen: "127.0.0.1:0", seeds: ["127.0.0.1:3000"], closeOnSignals: false,
       });
-      process.on("SIGTERM", () => {}); // or the process ends with the first member
-      other.addEventListener("down", async ({ detail }) => {
-        console.log("planned", detail.planned, await other.store("s").get("k"));
+      other.addEventListener("partitionChange", ({ detail: { trigger, after } }) => {
+        console.log(trigger, "to", after.leader?.name);
       });
       process.kill(process.pid, "SIGTERM");`,
-        /planned true kept/,
+        /leave to b\n/,
       ),
   },
   {

@@ -10,7 +10,6 @@ const FAILOVER_MS = 15_000;
 /** Below the time after which a member misses its quorum, on the slowest network. */
 const LAST_STOP_MS = 1_500;
 const SETTLE_MS = 90_000;
-const MIN_REPLICAS = 2;
 
 /** Restarts one member during a failure, and then all members. The cluster must be healthy. */
 export async function restart(fleet: Fleet): Promise<undefined> {
@@ -38,7 +37,9 @@ async function restartDuringFailure(fleet: Fleet, restarted: Process): Promise<v
     return ready ? undefined : `a restart and one failure have cost the majority: ${reasons}`;
   });
   // A member without weight holds no replica, and writes rightly wait for a second one.
-  const canWrite = fleet.running.filter(({ weight }) => weight > 0).length >= MIN_REPLICAS;
+  const holders = fleet.running.filter(({ weight }) => weight > 0).length;
+  const { partitions } = world.living.get(restarted.addr)!.state!;
+  const canWrite = partitions.every(({ minInSync = 1 }) => holders >= minInSync);
   if (!canWrite) world.start(controller);
   await fleet.checkService(restarted, FAILOVER_MS);
   if (canWrite) world.start(controller);

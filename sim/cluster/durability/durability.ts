@@ -6,12 +6,12 @@ import { Deletions, type DiskWorld } from "./deletions.ts";
 
 /** The last file of a folder that waits for an operator. */
 const REASON_FILE = /(^|\/)aside\/(data|raft)-\d+\/why\.txt$/;
-const UNPROVEN_HISTORY = "has continued from a history that lacks commits";
+const UNPROVEN_HISTORY = /partition (\d+) has continued from a history that lacks commits/;
 
 /**
- * The two checks that no documented loss excuses, for clusters with timelines. A member deletes no
- * write that only it has, and sets nothing aside while all disks are intact, unless it was away
- * during the upgrade to timelines.
+ * The two checks of clusters with timelines. A member deletes no write that only it has. It sets
+ * nothing aside while all disks are intact, unless it was away during the upgrade to timelines and
+ * a leader has forgotten the epochs of its replica.
  */
 export class Durability {
   readonly #world: DiskWorld;
@@ -84,14 +84,18 @@ export class Durability {
     const world = this.#world;
     for (const [addr, disk] of world.dataDisks()) {
       const name = world.slots.find((slot) => slot.addr === addr)?.name ?? addr;
-      // Its replicas have no timelines, so nothing proves them once the leaders have forgotten their epochs.
-      const missedUpgrade = this.#presentAtUpgrade?.has(name) === false;
       for (const path of disk.names.filter((one) => REASON_FILE.test(one))) {
         const why = new TextDecoder().decode(disk.read(path)).trim();
-        if (missedUpgrade && why.includes(UNPROVEN_HISTORY)) continue;
+        if (this.#isExcused(name, why)) continue;
         return `${name} has set aside ${path.replace("/why.txt", "")}, as ${why}`;
       }
     }
     return undefined;
+  }
+
+  #isExcused(name: string, why: string): boolean {
+    const partition = UNPROVEN_HISTORY.exec(why)?.[1];
+    return partition !== undefined && this.#presentAtUpgrade?.has(name) === false &&
+      this.#deletions.forgottenEpochs.wasUnmatched(name, Number(partition));
   }
 }

@@ -4,7 +4,12 @@
  * @module
  */
 import { KEEP_VALUE } from "../../../cluster/store/core/change.ts";
-import type { ReplicaRecord, WalRecord } from "../../../cluster/store/core/records.ts";
+import {
+  type ReplicaRecord,
+  unpackChange,
+  type WalRecord,
+} from "../../../cluster/store/core/records.ts";
+import { type Timeline, timelineOf } from "../../../cluster/store/core/timelines.ts";
 
 /** One write of one key in a partition's log. A `text` of `null` deletes the key. */
 export interface StoredWrite {
@@ -19,6 +24,9 @@ export class ReplicaModel {
   readonly entries: Map<string, StoredWrite> = new Map();
   /** The writes that this replica does not know to be committed, in order. */
   readonly tail: StoredWrite[] = [];
+  /** The first known position of each epoch in its log. */
+  readonly epochs: Map<number, number> = new Map();
+  hasTimeline: boolean = false;
   commitIndex: number = 0;
   lastIndex: number = 0;
   isComplete: boolean;
@@ -36,8 +44,10 @@ export class ReplicaModel {
 export interface JournalObserver {
   /** @param previous The write of the same key that it replaces. */
   committed(partition: number, write: StoredWrite, previous: StoredWrite | undefined): void;
+  /** Any replica has got a timeline, by a change or a snapshot. */
+  began(partition: number, timeline: Timeline): void;
   /** A replica was dropped, emptied or truncated. */
-  removed(partition: number, removal: Removal): void;
+  removed(partition: number, removal: Removal, replica: ReplicaModel): void;
 }
 
 /** The writes that one record took from a replica. */
@@ -66,9 +76,12 @@ export class JournalModel {
   #step(partition: number, record: ReplicaRecord): void {
     const replica = this.replicas.get(partition)!;
     if (record[0] === "change") {
-      const { 0: position, 3: writes } = record[1];
+      const { 0: position, 1: epoch, 3: writes } = record[1];
       if (position <= replica.lastIndex) this.#truncate(partition, replica, position);
       replica.lastIndex = position;
+      if (!replica.epochs.has(epoch)) replica.epochs.set(epoch, position);
+      const timeline = timelineOf(unpackChange(record[1]));
+      if (timeline !== undefined) this.#begin(partition, replica, timeline);
       for (const { 0: key, 1: text } of writes) {
         if (text !== KEEP_VALUE) replica.tail.push({ key, text, position });
       }
@@ -79,11 +92,18 @@ export class JournalModel {
         replica.entries.set(key, { key, text, position });
       }
     } else if (record[0] === "begin") {
-      this.#remove(partition, "empties");
       const empty = new ReplicaModel(false);
       empty.commitIndex = empty.lastIndex = record[1].position;
+      empty.epochs.set(record[1].reign, record[1].position);
+      for (const timeline of record[4]?.timelines ?? []) this.#begin(partition, empty, timeline);
+      this.#remove(partition, "empties");
       this.replicas.set(partition, empty);
     }
+  }
+
+  #begin(partition: number, replica: ReplicaModel, timeline: Timeline): void {
+    replica.hasTimeline = true;
+    this.observer?.began(partition, timeline);
   }
 
   #commit(partition: number, replica: ReplicaModel, commitIndex: number): void {
@@ -98,8 +118,11 @@ export class JournalModel {
 
   #truncate(partition: number, replica: ReplicaModel, position: number): void {
     const tail = replica.tail.splice(countUpTo(replica.tail, position - 1));
+    for (const [epoch, first] of replica.epochs) {
+      if (first >= position) replica.epochs.delete(epoch);
+    }
     if (!replica.isComplete) return;
-    this.observer?.removed(partition, { how: "truncates", entries: [], tail });
+    this.observer?.removed(partition, { how: "truncates", entries: [], tail }, replica);
   }
 
   #remove(partition: number, how: Removal["how"]): void {
@@ -107,7 +130,7 @@ export class JournalModel {
     this.replicas.delete(partition);
     if (replica?.isComplete !== true) return;
     const { entries, tail } = replica;
-    this.observer?.removed(partition, { how, entries: [...entries.values()], tail });
+    this.observer?.removed(partition, { how, entries: [...entries.values()], tail }, replica);
   }
 }
 
