@@ -51,4 +51,12 @@ export const diskBugs: readonly ClusterBug[] = [
     ]),
     trips: "stays degraded",
   },
+  {
+    ...bug("remedy-unnamed", "A cluster that cannot form again never suggests recover().", [
+      "cluster/coordination/raft/bootstrap_status.ts",
+      "  const slowly = slowAdvice(isEarly, isPod);",
+      "  isEarly = true; const slowly = slowAdvice(isEarly, isPod);",
+    ]),
+    trips: "names no remedy",
+  },
 ];

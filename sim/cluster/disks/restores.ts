@@ -6,6 +6,7 @@
 import { nameOf } from "../../../cluster/coordination/core/state.ts";
 import type { SimDisk } from "../../disk/disk.ts";
 import { type Process, summaryOf } from "../process.ts";
+import { Violation } from "../progress_checks.ts";
 import type { Slot } from "../world.ts";
 import { sometimesDisturbed } from "./disturbances.ts";
 import { pick } from "./harms.ts";
@@ -66,7 +67,10 @@ export async function restoreSeveral(site: Site): Promise<void> {
     const isAdvised = [...world.living.values()].some(({ cluster }) =>
       cluster.health.reasons.some((reason) => REMEDY.test(reason))
     );
-    throw mustRecover || !isAdvised ? error : new NeedsOperator();
+    if (mustRecover || !(error instanceof Violation)) throw error;
+    throw isAdvised
+      ? new NeedsOperator()
+      : new Violation(`${error.message}, and health names no remedy`);
   });
   if (!older.mayBeSplit) return;
   older.mayBeSplit = false;
