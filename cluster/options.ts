@@ -93,11 +93,11 @@ export interface ClusterOptions extends MemberOptions {
    */
   readonly jobConcurrency?: number;
   /**
-   * The highest protocol version that this member announces: 1 to 4. The cluster stays at or
+   * The highest protocol version that this member announces: 1 to 9. The cluster stays at or
    * below that level, so that an upgrade can be rolled back. A cluster that is already at a higher
    * level refuses the member with `otherSettings`.
    *
-   * @default {8}
+   * @default {9}
    */
   readonly maxProtocol?: number;
   /**

@@ -360,42 +360,60 @@ const PROGRAMS = [
   },
   {
     page: "docs/guides/grpc-import-export.md",
-    name: "an import replaces entries only if told to, and an export resumes",
+    name: "an import replaces the entries of each replica only if told to, and an export resumes",
     on: "Node",
     blocks: ["pauseRebalancing", "ConnectError", "function download"],
     test(replace, refused, download) {
       const { code } = codeBlocks().find(({ code }) => code.includes("// Any other program."));
       return run(
-        `${code}${replace}${refused}${download}
-        tables.set(7, ["a", "b", "c"].map((key) => [key, Uint8Array.of(1)]));
+        `${code.replace("replicas: 1", "replicas: 2")}
+        const copies = new Map();
+        const other = await Cluster.join({
+          name: "b", listen: "127.0.0.1:0", seeds: [cluster.self.addr], secret, replicas: 2,
+          provide: {
+            ...provide,
+            export: (id) => copies.get(id) ?? [],
+            import: async (id, entries) => copies.set(id, await Array.fromAsync(entries)),
+            remove: (id) => copies.delete(id),
+          },
+        });
+        await serveMigration(other, { listen: ":0" });
+        for await (const _ of cluster.watch()) {
+          if (cluster.replicas(7).filter(({ services }) => services.migration).length === 2) break;
+        }
+        for (const replica of [tables, copies]) replica.set(7, [["old", "entry"]]);
+        ${replace}
+        console.log("imported", tables.get(7)[0][0], copies.get(7)[0][0]);
+        ${refused}${download}
+        tables.set(7, [["a", "text"], ["b", Uint8Array.of(1)], ["c", "text"]]);
         const keys = [];
         let isBroken = false;
-        const save = (key) => {
+        const save = async (key, _value, text) => {
           if (key === "b" && !isBroken) throw isBroken = true;
-          keys.push(key);
+          keys.push(key + ":" + text);
         };
         await download(save).catch(() => download(save));
         console.log("saved", keys.join());`,
-        /AlreadyExists\n[^]*saved a,b,c\n/,
+        /imported ada ada\n[^]*AlreadyExists\n[^]*saved a:true,b:false,c:true\n/,
       );
     },
   },
   {
     page: "docs/guides/own-data.md",
-    name: "notes in SQLite follow their partition to another member",
+    name: "notes in SQLite follow their partition to another member in the same folder",
     on: "Node",
-    blocks: ["notes.db"],
+    blocks: ["DatabaseSync"],
     async test(code) {
       using folder = temporaryFolder();
-      const module = await saved("notes", [
-        `// notes.ts\n${code.replace('"notes.db"', '":memory:"')}export { db };`,
-      ]);
+      const module = await saved("notes", [`// notes.ts\n${code}export { db };`]);
       await run(
         `import { Cluster, raft } from "@ck/cluster";
+        process.chdir(${JSON.stringify(folder.path)});
         async function join(name, seeds) {
+          process.env.CK_MEMBER = name;
           const { provide, db } = await import("${module}notes.ts?" + name);
-          const coordination = raft({ dir: ${JSON.stringify(folder.path)} + "/" + name });
-          const options = { name, seeds, listen: "127.0.0.1:0", replicas: 1, partitions: 1 };
+          const coordination = raft({ dir: name });
+          const options = { seeds, listen: "127.0.0.1:0", replicas: 1, partitions: 1 };
           return { db, cluster: await Cluster.join({ ...options, provide, coordination }) };
         }
         const a = await join("a");
@@ -597,6 +615,20 @@ const OWN_PARTS = [
     console.log(b.peers.length === 2 && "works");
     await Promise.all([a.stop(), b.stop()]);`,
   ],
+  [
+    "a discovery",
+    "const catalog",
+    `const network = memoryNetwork();
+    const nodes = [];
+    for (const name of ["127.0.0.1:7001", "127.0.0.1:7002"]) {
+      const transport = network.transport(name);
+      nodes.push(new Node({ name, clusterName: "x", advertiseAddr: name, transport, discovery }));
+      await nodes.at(-1).start();
+      catalog.push(name);
+    }
+    console.log(nodes[1].peers.length === 2 && "works");
+    await Promise.all(nodes.map((node) => node.stop()));`,
+  ],
 ];
 
 const PROCESSES = needs("posix", "net", "read", "write", "run", "env", "sys");
@@ -671,7 +703,9 @@ describe("programs in the manual", PROCESSES, () => {
     await prints(
       `${code}
       import { isDeepStrictEqual } from "node:util";
-      import { FileLogStore, FileSnapshotStore } from "@ck/cluster/raft";
+      import { FileLogStore, FileSnapshotStore, RaftNode } from "@ck/cluster/raft";
+      import { memoryNetwork } from "@ck/cluster/transport";
+      const self = { id: "a", address: "127.0.0.1:7001" };
       const directory = ${JSON.stringify(directory.path)};
       const open = (stateMachine) => RaftNode.open({
         ...self, clusterName: "notes", bootstrap: [self], stateMachine, forwardProposals: true,

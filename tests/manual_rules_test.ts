@@ -2,6 +2,7 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { describe, it } from "node:test";
 import { assert, assertEquals } from "@std/assert";
+import { MAX_PROTOCOL } from "../cluster/coordination/core/levels.ts";
 import { timingOf } from "../cluster/coordination/core/timing.ts";
 import { codeBlocks, manualPages, root } from "./_harness_manual.ts";
 import { needs } from "./_needs.ts";
@@ -82,6 +83,13 @@ describe("the manual's pages", needs("read"), () => {
     const [table] = /^## Options[^]*?^## /m.exec(text("docs/modules/membership.md"));
     const names = body.match(/(?<=^ {2}readonly )\w+/gm);
     assertEquals(names.filter((name) => !table.includes(`\`${name}\``)), []);
+  });
+
+  it("give the latest protocol as the default of maxProtocol, as does its doc comment", () => {
+    const [, listed] = /^\| `maxProtocol` +\| (\d+)/m.exec(text("docs/reference/options.md"));
+    const [, highest, byDefault] = /announces: 1 to (\d+)\.[^@]*@default {(\d+)}/
+      .exec(text("cluster/options.ts"));
+    assertEquals([listed, highest, byDefault].map(Number), Array(3).fill(MAX_PROTOCOL));
   });
 
   it("give each wait the time that its constant or interval has", () => {
