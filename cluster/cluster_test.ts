@@ -63,6 +63,19 @@ describe("Cluster", () => {
     assertEquals(a!.self.name, "a");
   });
 
+  it("close() does not wait for a crashed member to take its replicas", async () => {
+    const { coordination, members: [a, , c] } = await cluster(["a", "b", "c", "d"]);
+    const keys = Array.from({ length: 200 }, (_, key) => String(key));
+    await Promise.all(keys.map((key) => a!.store("s").set(key, key)));
+    coordination.crash("d");
+    await coordination.advance(6_000);
+    let isClosed = false;
+    void c!.close().then(() => isClosed = true);
+    await coordination.advance(5_000);
+    assert(isClosed);
+    assertEquals(await Promise.all(keys.map((key) => a!.store("s").get(key))), keys);
+  });
+
   it("close() hands off all partitions immediately", async () => {
     const { coordination, members: [a, b, c] } = await cluster(["a", "b", "c"]);
     const reasons: string[] = [];

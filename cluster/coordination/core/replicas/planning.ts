@@ -7,6 +7,7 @@ import { changedPartitions } from "./changed_partitions.ts";
 import {
   electLeaders,
   type Move as Transfer,
+  type PartitionId,
   type PlacementMember,
   type Plan,
   plan,
@@ -130,8 +131,40 @@ export function planOf(state: State): Plan {
     current: state.partitions.map((record) => replicaSetOf(record, eligible)),
   });
   const standIns = standInsOf(state);
-  const routed = withDetours(state, planned, hosts.filter(({ name }) => !standIns.has(name)));
+  const receivers = hosts.filter(({ name }) => !standIns.has(name));
+  const released = withoutLeavers(state, planned, receivers, minReplicas);
+  const routed = withDetours(state, released, receivers);
   return withoutDisplaced(state, withoutStandIns(state, routed, standIns));
+}
+
+/**
+ * The planner keeps a replica on a member without weight while those that could take it are down. A
+ * shutdown would end before their eviction, so it needs only `minReplicas` others in sync.
+ */
+function withoutLeavers(
+  { members, partitions }: State,
+  plan: Plan,
+  hosts: readonly MemberRecord[],
+  minReplicas: number,
+): Plan {
+  const leavers = members.filter(({ leaving }) => leaving === "permanently").map(({ name }) =>
+    name
+  );
+  if (leavers.length === 0) return plan;
+  const hostNames = new Set(hosts.map(({ name }) => name));
+  const surplus = [...plan.surplus];
+  const replicas = plan.replicas.map((names, partition) => {
+    const kept = names.filter((name) => leavers.includes(name));
+    if (kept.length === 0) return names;
+    const inSync = partitions[partition]!.inSync.map(({ member }) => nameOf(member));
+    const staying = names.filter((name) => hostNames.has(name));
+    if (staying.length < minReplicas || staying.some((name) => !inSync.includes(name))) {
+      return names;
+    }
+    for (const member of kept) surplus.push({ partition: partition as PartitionId, member });
+    return names.filter((name) => !kept.includes(name));
+  });
+  return { ...plan, replicas, surplus };
 }
 
 /** A partition that waits for displaced replicas is not lost, and gets no others. */
