@@ -77,8 +77,10 @@ export class HistoryGuard {
     // of it, and still follows the former leader.
     const isSameSide = fork === undefined && other.hasLeader &&
       other.position[1] <= group.position[1];
-    // A smaller group that has just resumed from an older copy has yet to commit the gap that shows it.
-    const isUndecided = fork === undefined && other.voters.length < own!.voters.length &&
+    // A group that has just resumed from an older copy has yet to commit the gap that shows it. If it
+    // lacks one of this member's voters, this history may still have a majority.
+    const isUndecided = fork === undefined &&
+      own!.voters.some(([id]) => !other.voters.some(([voter]) => voter === id)) &&
       (other.history?.version ?? Infinity) < group.state.version;
     if (fork?.wins || isSameSide) {
       if (group.isContradicted) transition(() => identity.reopen(group));

@@ -43,6 +43,7 @@ describe("a member whose Raft log a leader contradicts", () => {
     const [peer, cluster, acts] of [
       ["an older sole voter", older("a", leading), ["reopens"]],
       ["that voter before its gap", summary("a", 10, leading), []],
+      ["as many voters, not all its own, before their gap", summary("acd", 10, leading), []],
       ["a follower of the former leader", summary("abc", 50, { hasLeader: true }), ["reopens"]],
       ["an older majority without a leader", older("abc"), []],
       ["an older majority", older("abc", leading), ["gives up its log"]],
