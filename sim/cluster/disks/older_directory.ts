@@ -1,4 +1,6 @@
 import {
+  departureOf,
+  incarnationOf,
   memberOf,
   nameOf,
   NO_STATE,
@@ -86,7 +88,7 @@ export class OlderDirectory implements Workload {
     if (state.version <= this.state.version) return;
     this.state = state;
     for (const [partition, { replica, holders }] of this.#doubts) {
-      const remaining = holders.filter((id) => memberOf(state, id) !== undefined);
+      const remaining = holders.filter((id) => isMember(state, id));
       const isInSync = state.partitions[partition]!.inSync.some((one) =>
         replicaId(one) === replica
       );
@@ -108,4 +110,12 @@ export class OlderDirectory implements Workload {
       )
     );
   }
+}
+
+/** A join that crosses a member's eviction lists it again for a moment, without its replicas. */
+function isMember(state: State, id: string): boolean {
+  const last = departureOf(state, nameOf(id));
+  const isEvicted = last?.reason === "evicted" && last.incarnation === incarnationOf(id) &&
+    !state.partitions.some(({ inSync }) => inSync.some(({ member }) => member === id));
+  return memberOf(state, id) !== undefined && !isEvicted;
 }
