@@ -417,11 +417,11 @@ const PROGRAMS = [
           return { db, cluster: await Cluster.join({ ...options, provide, coordination }) };
         }
         const a = await join("a");
-        a.db.exec("INSERT INTO notes VALUES (0, 'ada', 'tea')");
+        a.db.exec("INSERT INTO notes VALUES (0, 'ada', 'tea'), (0, 'bob', x'01')");
         const b = await join("b", [a.cluster.self.addr]);
         await a.cluster.leave();
         console.log("moved", JSON.stringify(b.db.prepare("SELECT * FROM notes").all()));`,
-        /moved \[{"partition":0,"key":"ada","text":"tea"}]/,
+        /moved \[{"partition":0,"key":"ada","text":"tea"},.*"text":{"0":1}}]/,
       );
     },
   },
