@@ -2,7 +2,8 @@
 export interface LedgerWrite {
   readonly key: string;
   readonly value: string;
-  readonly invokedMs: number;
+  /** A restore can lower it to that of the write which is left in its place. */
+  invokedMs: number;
   /** `Infinity` until it is acknowledged. */
   acknowledgedMs: number;
   /** Whether an undetectably older directory may have made the cluster stop serving it. */
@@ -26,10 +27,14 @@ export class Ledger {
 
   /** Forgets each write that a restore has destroyed, unless one that may have replaced it is stored. */
   forgetAllBut(stored: ReadonlySet<string>): void {
-    const destroyed = this.#acknowledged().filter((write) =>
-      !this.#heirsOf(write).some(({ value }) => stored.has(value))
+    const remains = this.#acknowledged().map((write) =>
+      [write, this.#heirsOf(write).findLast(({ value }) => stored.has(value))] as const
     );
-    for (const write of destroyed) write.acknowledgedMs = Infinity;
+    for (const [write, heir] of remains) {
+      if (heir === undefined) write.acknowledgedMs = Infinity;
+      // The heir may really be older, and then any write that has replaced it will do.
+      else write.invokedMs = Math.min(write.invokedMs, heir.invokedMs);
+    }
   }
 
   /** The writes that were acknowledged by now. Call it before reading the entries for {@link audit}. */

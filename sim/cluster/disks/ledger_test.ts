@@ -26,6 +26,21 @@ describe("the ledger of the scenario disks", () => {
     assertMatch(audit(overwritten(), "<1>", "<2>").violation, /<2> to k is lost/);
   });
 
+  it("requires after a restore what that has left, and nothing that it has destroyed", () => {
+    const restored = (...stored) => {
+      const ledger = new Ledger();
+      ledger.add("k", "<0>", 0);
+      ledger.add("k", "<1>", 1).acknowledgedMs = 2;
+      ledger.add("k", "<2>", 3).acknowledgedMs = 4;
+      ledger.excuse((key) => key === "k");
+      ledger.forgetAllBut(new Set(stored));
+      return audit(ledger, "<1>", "<1>");
+    };
+    assertEquals(restored("<1>"), { setAside: 0 });
+    assertEquals(restored("<0>", "<1>"), { setAside: 0 });
+    assertMatch(restored("<0>", "<1>", "<2>").violation, /<2> to k .* no member's files/);
+  });
+
   it("requires an excused write to be in a file, once", () => {
     const ledger = overwritten();
     ledger.excuse((key) => key === "k");

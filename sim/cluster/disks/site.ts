@@ -65,7 +65,8 @@ export class Site implements Workload {
     const { slots, living } = this.world;
     const running = slots.filter(({ addr }) => living.has(addr));
     const disks = new Map(running.map((slot) => [slot, this.machines.volumeOf(slot).copy()]));
-    this.backups.push({ disks, members: this.members, voters: votersOf(this.checks.all[0]!) });
+    const [voters, { version }] = [votersOf(this.checks.all[0]!), this.older.state];
+    this.backups.push({ disks, members: this.members, voters, version });
     if (running.length < slots.length) return;
     for (const [{ name }, disk] of disks) this.#copies.get(name)!.push(disk);
   }
