@@ -38,21 +38,26 @@ describe("Rebalancer", () => {
   });
 
   it("lets a member leave while the only one that could replace it is down, if enough stay in sync", () => {
-    const inSyncAfter = (command, { minReplicas = 2, inSync = ["a~1", "b~1", "c~1"] } = {}) => {
-      const [log, control] = [new Log().bootstrap(1), new Rebalancer()];
-      const sessions = ["a~1", "b~1", "c~1", "d~1"].map((id) => log.join(id, { minReplicas }));
-      const change = { partition: 0, expectedVersion: log.state.partitions[0].version, inSync };
-      log.do({ type: "assign", changes: [{ ...change, lead: "a~1" }], atMs: 0 });
+    const planAfter = (command, { minReplicas = 2, inSync = "a,b,c", lagging = "" } = {}) => {
+      const log = new Log().bootstrap(1);
+      const ids = (names) => names.match(/\w/g)?.map((name) => `${name}~1`) ?? [];
+      const sessions = ids("a,b,c,d").map((id) => log.join(id, { minReplicas }));
+      const change = { inSync: ids(inSync), lagging: ids(lagging), lead: "a~1" };
+      const expectedVersion = log.state.partitions[0].version;
+      log.do({ type: "assign", changes: [{ partition: 0, expectedVersion, ...change }], atMs: 0 });
       log.do({ type: "end", member: "d~1", session: sessions[3], atMs: 0, leads: [] });
       log.do(command);
-      return control.next(log.state, 0, 0)?.changes[0]?.inSync?.join() ?? "unchanged";
+      const { replicas, surplus } = new Rebalancer().planOf(log.state);
+      return [replicas[0].toSorted().join(), surplus.map(({ member }) => member).join()];
     };
     const leave = { type: "leave", member: "c~1", returns: false };
-    assertEquals(inSyncAfter(leave), "a~1,b~1");
-    assertEquals(inSyncAfter(leave, { minReplicas: 3 }), "unchanged");
-    assertEquals(inSyncAfter(leave, { minReplicas: 1, inSync: ["a~1", "c~1"] }), "a~1,c~1,b~1");
-    assertEquals(inSyncAfter({ ...leave, returns: true }), "unchanged");
-    assertEquals(inSyncAfter({ type: "update", name: "c", profile: { weight: 0 } }), "unchanged");
+    assertEquals(planAfter(leave), ["a,b", "c"]);
+    const kept = ["a,b,c", ""];
+    assertEquals(planAfter(leave, { minReplicas: 3 }), kept);
+    assertEquals(planAfter(leave, { minReplicas: 1, inSync: "a,c" }), kept);
+    assertEquals(planAfter(leave, { inSync: "a,c", lagging: "b" }), kept);
+    assertEquals(planAfter({ ...leave, returns: true }), kept);
+    assertEquals(planAfter({ type: "update", name: "c", profile: { weight: 0 } }), kept);
   });
 
   it("pings a member that awaits its share during the delay, unless it is down", () => {
