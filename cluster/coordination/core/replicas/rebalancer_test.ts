@@ -38,14 +38,19 @@ describe("Rebalancer", () => {
   });
 
   it("lets a member leave while the only one that could replace it is down, if enough stay in sync", () => {
-    const planAfter = (command, { minReplicas = 2, inSync = "a,b,c", lagging = "" } = {}) => {
+    const planAfter = (
+      command,
+      { minReplicas = 2, inSync = "a,b,c", lagging = "", down = "d" } = {},
+    ) => {
       const log = new Log().bootstrap(1);
       const ids = (names) => names.match(/\w/g)?.map((name) => `${name}~1`) ?? [];
-      const sessions = ids("a,b,c,d").map((id) => log.join(id, { minReplicas }));
+      const sessions = new Map(ids("a,b,c,d").map((id) => [id, log.join(id, { minReplicas })]));
       const change = { inSync: ids(inSync), lagging: ids(lagging), lead: "a~1" };
       const expectedVersion = log.state.partitions[0].version;
       log.do({ type: "assign", changes: [{ partition: 0, expectedVersion, ...change }], atMs: 0 });
-      log.do({ type: "end", member: "d~1", session: sessions[3], atMs: 0, leads: [] });
+      for (const member of ids(down)) {
+        log.do({ type: "end", member, session: sessions.get(member), atMs: 0, leads: [] });
+      }
       log.do(command);
       const { replicas, surplus } = new Rebalancer().planOf(log.state);
       return [replicas[0].toSorted().join(), surplus.map(({ member }) => member).join()];
@@ -56,6 +61,7 @@ describe("Rebalancer", () => {
     assertEquals(planAfter(leave, { minReplicas: 3 }), kept);
     assertEquals(planAfter(leave, { minReplicas: 1, inSync: "a,c" }), kept);
     assertEquals(planAfter(leave, { inSync: "a,c", lagging: "b" }), kept);
+    assertEquals(planAfter(leave, { down: "b,d" }), kept);
     assertEquals(planAfter({ ...leave, returns: true }), kept);
     assertEquals(planAfter({ type: "update", name: "c", profile: { weight: 0 } }), kept);
   });
