@@ -39,6 +39,8 @@ export class HistoryGuard {
   readonly #contradictedMs = new WeakMap<RaftGroup, number>();
   /** For each group, when each voter of a history that wins has last sent a hello. */
   readonly #winners = new WeakMap<RaftGroup, ReadonlyMap<MemberId, number>>();
+  /** The latest term in which other voters had a leader and an earlier state, and when a hello first showed that. */
+  #gapless = { term: -1, sinceMs: 0 };
 
   constructor(options: HistoryGuardOptions) {
     this.#options = options;
@@ -79,9 +81,9 @@ export class HistoryGuard {
       other.position[1] <= group.position[1];
     // A group that has just resumed from an older copy has yet to commit the gap that shows it. If it
     // lacks one of this member's voters, this history may still have a majority.
-    const isUndecided = fork === undefined &&
+    const isUndecided = fork === undefined && other.hasLeader &&
       own!.voters.some(([id]) => !other.voters.some(([voter]) => voter === id)) &&
-      (other.history?.version ?? Infinity) < group.state.version;
+      (other.history?.version ?? Infinity) < group.state.version && this.#mayCommitGap(other);
     if (fork?.wins || isSameSide) {
       if (group.isContradicted) transition(() => identity.reopen(group));
       if (fork?.wins) this.#stopWaitingFor(name);
@@ -111,6 +113,13 @@ export class HistoryGuard {
     this.#winners.set(group, seen);
     const recent = [...seen.values()].filter((atMs) => clock.now() - atMs < timing.recoveryMs);
     return recent.length > voters.length / 2;
+  }
+
+  /** A leader that has resumed commits its gap first. One that never restarted commits none. */
+  #mayCommitGap({ position: [, term] }: ClusterSummary): boolean {
+    const { clock, timing } = this.#options;
+    if (term > this.#gapless.term) this.#gapless = { term, sinceMs: clock.now() };
+    return term < this.#gapless.term || clock.now() - this.#gapless.sinceMs < timing.recoveryMs;
   }
 
   /** The leader that contradicted this member may be gone, and the others need its vote. */

@@ -57,6 +57,22 @@ describe("a member whose Raft log a leader contradicts", () => {
     });
   }
 
+  it("gives up its log once one leader has shown no gap for four leases", () => {
+    const { see, clock } = guarding(INTACT, true);
+    const seeAt = (nowMs, term) => {
+      clock.nowMs = nowMs;
+      return see(summary("acd", 10, { hasLeader: true, term })).includes("gives up its log");
+    };
+    const early = [
+      seeAt(100, 8),
+      seeAt(4_099, 8),
+      seeAt(5_000, 9),
+      seeAt(8_999, 9),
+      seeAt(9_000, 8),
+    ];
+    assertEquals([early.includes(true), seeAt(9_000, 9)], [false, true]);
+  });
+
   it("reopens it once no leader has shown up for four leases", () => {
     const { guard, see, clock } = guarding(INTACT, true);
     assertMatch(guard.waiting, /a leader contradicts/);
