@@ -43,14 +43,16 @@ export async function restoreSeveral(site: Site): Promise<void> {
   const backups = drawBackups(site);
   const victims = [...backups.keys()];
   const hasSameMembers = backups.values().every(({ members }) => members === site.members);
+  const controller = site.checks.all.find(({ strategy }) => strategy?.controller?.self)?.name;
   const stopsAll = world.chance(0.75);
   if (stopsAll) await stopAll(site);
   else await Promise.all(victims.map((slot) => pods.stop(slot, pick(STOPS, world.random))));
   const hasSameVoters = backups.values().every(({ voters }) => `${voters}` === `${site.voters}`);
   const intactVoters = site.voters.filter((id) => !victims.some(({ name }) => name === nameOf(id)));
   // Voters from a history that an earlier restore has ended yield to a running controller, and give up their votes.
-  const losesVotes = !stopsAll &&
-    backups.values().some(({ version }) =>
+  const losesVotes = site.checks.all.some(({ name }) => name === controller) &&
+    backups.entries().some(([{ name }, { version }]) =>
+      site.voters.some((id) => nameOf(id) === name) &&
       older.state.gaps?.some(([after, next]) => after < version && version < next)
     );
   const mustRecover = hasSameMembers &&
