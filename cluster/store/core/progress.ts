@@ -139,8 +139,10 @@ export class Progress {
     if (this.flow === "paused") this.flow = "ready";
   }
 
-  /** Forgets the append in flight under an earlier lease, whose response goes to a closed leader. */
+  /** Repeats the append in flight under an earlier lease, whose response goes to a closed leader. */
   restart(): void {
+    // The first change of an uncompared leader is not in its log, so nothing else would make it due.
+    if (this.flow === "inFlight") this.requireAppend();
     this.settle(true);
     this.responded();
   }

@@ -69,6 +69,18 @@ describe("an uncompared leader", () => {
     }
   });
 
+  it("offers its first change again if its lease lapsed while that was in flight", () => {
+    const [replica, follower] = [loaded(3, 2), loaded(3)];
+    const assignment = { inSync: ["a", "b"] };
+    const first = lead(replica, assignment);
+    first.exchange("b", follower);
+    first.step({ type: "heartbeat" });
+    first.step({ type: "close" });
+    const second = lead(replica, assignment);
+    meet(second, "b", follower);
+    assertEquals(read(second), ["3"]);
+  });
+
   it("otherwise serves once each other has accepted it too, or is demoted", () => {
     const demote = (leader) => {
       const assignment = { ...leader.core.replicator.assignment, version: 2, inSync: ["a", "b"] };
