@@ -135,7 +135,9 @@ export class ExpiryClock {
     this.#waitsUntilMs ??= clock.now() + local.leaseMs;
     if (!this.#isCurrent) [this.#ownMs, this.#wasLeased] = [this.#readOwnMs(), local.holdsLease];
     this.#offsetsMs.clear();
-    const timeoutMs = this.#members.length > 1 ? local.timing.responseMs : 0;
+    // The state of a member that was evicted may list one peer, and not the member itself.
+    const isAlone = this.#members.length <= 1 && this.#peers.length === 0;
+    const timeoutMs = isAlone ? 0 : local.timing.responseMs;
     this.#cancelRound = clock.setTimer(timeoutMs, () => {
       this.#cancelRound = undefined;
       this.#count();
