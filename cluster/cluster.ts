@@ -39,7 +39,7 @@ import { announceClosing } from "./member/closing.ts";
 import { internalsOf } from "./member/internals.ts";
 import type { ClusterView, Member, Partition } from "./coordination/view.ts";
 import { LocalLifecycle } from "./local_lifecycle.ts";
-import { assertRange } from "../kit/pure/arguments.ts";
+import { assertRange, assertString } from "../kit/pure/arguments.ts";
 import { ADMIN } from "./member/admin_endpoint.ts";
 import { backupStream, progressOf, restoreStream } from "./member/backup/streams.ts";
 import {
@@ -409,6 +409,7 @@ export class Cluster extends TypedEventTarget<ClusterEventMap> implements AsyncD
 
   /** Sets a member's `weight` to 0 and resolves once it has no replicas. A restart or removal restores its weight. */
   async drain(member: string, { signal }: CallOptions = {}): Promise<void> {
+    assertString("drain a member", "member", member);
     if (member !== this.self.name) this.#assertConsensus("drain another member");
     await this.#lifecycle.waiting(drain(this.#lifecycle.running("drain a member"), member, signal));
   }
@@ -420,6 +421,7 @@ export class Cluster extends TypedEventTarget<ClusterEventMap> implements AsyncD
    * @throws {ClusterError} `alive`, `gone`
    */
   async remove(member: string, { signal }: CallOptions = {}): Promise<void> {
+    assertString("remove a member", "member", member);
     this.#assertConsensus("remove a member");
     await this.#lifecycle.waiting(
       remove(this.#lifecycle.running("remove a member"), member, signal),
@@ -432,6 +434,7 @@ export class Cluster extends TypedEventTarget<ClusterEventMap> implements AsyncD
     to: string,
     { signal }: CallOptions = {},
   ): Promise<void> {
+    assertString("transfer a leadership", "to", to);
     this.#assertConsensus("choose a leader");
     const runtime = this.#lifecycle.running("transfer a leadership");
     await this.#lifecycle.waiting(

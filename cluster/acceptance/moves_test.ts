@@ -193,6 +193,16 @@ describe("rebalancing", () => {
     await assertRejects(() => machines.of("a").cluster.drain("a"), ClusterError, "start one first");
   });
 
+  it("an operation on a member says that it needs the member's name", async () => {
+    const { cluster } = (await Machines.with("ab")).of("a");
+    for (const member of [undefined, cluster.members[1]]) {
+      await assertRejects(() => cluster.drain(member), TypeError, "'member' must be a string");
+      await assertRejects(() => cluster.remove(member), TypeError, "'member' must be a string");
+      const transfer = () => cluster.transferLeadership(0, member);
+      await assertRejects(transfer, TypeError, "'to' must be a string");
+    }
+  });
+
   it("views and events are frozen plain data that never changes", async () => {
     const machines = await Machines.with("ab");
     const { cluster } = machines.of("a");

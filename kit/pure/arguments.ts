@@ -36,6 +36,12 @@ export function assertBoolean(action: string, parameter: string, value: unknown)
   throw new TypeError(misuse(action, `'${parameter}' must be true or false`, shown(value)));
 }
 
+/** @throws {TypeError} Unless `value` is a string. */
+export function assertString(action: string, parameter: string, value: unknown): void {
+  if (typeof value === "string") return;
+  throw new TypeError(misuse(action, `'${parameter}' must be a string`, shown(value)));
+}
+
 /** The valid values of a numeric option. It needs `min` or `above`. */
 export interface NumberRange {
   /** Without it, a numeric string passes too, as some options have always accepted one. */
