@@ -260,6 +260,7 @@ import "../cluster/store/value_forms_test.ts";
 import "../cluster/store/values_test.ts";
 import "../cluster/store/wal/directories_test.ts";
 import "../cluster/store/wal/histories_test.ts";
+import "../cluster/store/wal/restored_voters_test.ts";
 import "../cluster/thread/application/preloads_test.ts";
 import "../cluster/thread/bridge/bridge_test.ts";
 import "../cluster/thread/edge_cases_test.ts";

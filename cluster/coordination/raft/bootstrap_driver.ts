@@ -196,6 +196,9 @@ export class BootstrapDriver {
     const isOurs = hello.clusterName === this.#options.clusterName;
     if (isOurs && this.#options.observeHello(hello) === undefined) {
       this.#feed({ type: "hello", hello });
+    } else {
+      // An outdated response would lack the gap by which the sender sees that the histories differ.
+      this.#bootstrap.step({ type: "own", own: this.#own() }, this.#options.clock.now());
     }
     if (isOurs && hello.cluster === undefined && hello.addr !== this.#options.addr) {
       this.#candidates.addHello(hello.addr, this.#options.clock.now());

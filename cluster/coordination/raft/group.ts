@@ -40,6 +40,8 @@ export interface RaftGroupOptions {
   readonly bootstraps: boolean;
   /** Whether an earlier process wrote the stores, which may since have been restored from a snapshot. */
   readonly isResumed: boolean;
+  /** Whether the stores outlive the process. */
+  readonly isDurable: boolean;
   /** At a bootstrap: the protocol level that the waiting peers support. */
   readonly peerLevel: number | undefined;
   /** At a re-bootstrap: the members that it does not wait for. */
@@ -311,10 +313,11 @@ export class RaftGroup {
 async function completeBootstrap(
   node: RaftNode<Outcome>,
   machine: ClusterStateMachine,
-  { cluster, member, isResumed, gone, strategyOptions }: RaftGroupOptions,
+  { cluster, member, isDurable, gone, strategyOptions }: RaftGroupOptions,
 ): Promise<void> {
   const { partitions = 64, hash = "xxh64", wallMs, profile } = strategyOptions;
-  if (machine.state.cluster !== cluster) {
+  const isNew = machine.state.cluster !== cluster;
+  if (isNew) {
     await node.barrier();
     const baseVersion = Math.max(versionAt(wallMs()), machine.state.version + VERSIONS_PER_SECOND);
     await node.propose(
@@ -327,9 +330,13 @@ async function completeBootstrap(
   if (node.status.config.voters.length === 1 && memberOf(machine.state, member) === undefined) {
     await node.propose(encodeCommand({ type: "join", member, profile: profile() }));
   }
-  // Restored disks have forgotten the numbers that were issued after their snapshots.
+  // Restored disks have forgotten the numbers that were issued after their snapshots. A leader that
+  // never restarted may lack them too, if it had lagged and a restored voter has elected it.
   const past = versionAt(wallMs());
-  if (isResumed && hasFeature(machine.state, "versionSkips") && past > machine.state.version) {
+  const mayHaveForgotten = isDurable && !isNew;
+  if (
+    mayHaveForgotten && hasFeature(machine.state, "versionSkips") && past > machine.state.version
+  ) {
     await node.propose(encodeCommand({ type: "advance", past }));
   }
 }

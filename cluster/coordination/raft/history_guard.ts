@@ -29,21 +29,27 @@ interface Suspension {
   readonly group: RaftGroup;
   /** The incarnation of each peer whose history wins, by name. It is never empty. */
   readonly peers: Map<string, number>;
+  /** Whether its history would win, had its own voters not been restored to another one. */
+  readonly isOutvoted: boolean;
 }
 
 /** Keeps a member that has resumed from an older disk from displacing the others. */
 export class HistoryGuard {
   readonly #options: HistoryGuardOptions;
+  readonly #startedMs: number;
   #suspended: Suspension | undefined;
   /** When a hello first found each group halted. */
   readonly #contradictedMs = new WeakMap<RaftGroup, number>();
   /** For each group, when each voter of a history that wins has last sent a hello. */
   readonly #winners = new WeakMap<RaftGroup, ReadonlyMap<MemberId, number>>();
+  /** For each group, the voters whose last hello showed another history. */
+  readonly #dissenters = new WeakMap<RaftGroup, readonly MemberId[]>();
   /** The latest term in which other voters had a leader and an earlier state, and when a hello first showed that. */
   #gapless = { term: -1, sinceMs: 0 };
 
   constructor(options: HistoryGuardOptions) {
     this.#options = options;
+    this.#startedMs = options.clock.now();
   }
 
   /** Cause and remedy while the member takes no part in its cluster. It has no session then. */
@@ -71,9 +77,10 @@ export class HistoryGuard {
     const own = identity.summary(false);
     if (group === undefined || other?.id !== group.cluster) return undefined;
     if (other.history !== undefined && group.isReplaying) return "this member replays its log";
+    const peer = memberId(name, incarnation);
     const fork = own?.history && other.history && judgeFork(
       { ...own, member, history: own.history },
-      { ...other, member: memberId(name, incarnation), history: other.history },
+      { ...other, member: peer, history: other.history },
     );
     // The leader that contradicts this log has a later term. A peer without that term has not heard
     // of it, and still follows the former leader.
@@ -84,17 +91,24 @@ export class HistoryGuard {
     const isUndecided = fork === undefined && other.hasLeader &&
       own!.voters.some(([id]) => !other.voters.some(([voter]) => voter === id)) &&
       (other.history?.version ?? Infinity) < group.state.version && this.#mayCommitGap(other);
-    if (fork?.wins || isSameSide) {
+    const hasLeader = other.hasLeader && !this.#mayCountFormerProcess(group, other);
+    const isOutvoted = other.history !== undefined && this.#isOutvoted(group, own!, peer, fork);
+    const suspended = this.#suspended;
+    // A history that has lost its voters to a second restore would still win their elections.
+    if (isOutvoted && fork?.wins && fork.hasForgotten) {
+      this.#suspend(group, name, incarnation, true);
+    } else if (suspended?.group === group && suspended.isOutvoted && other.history && !isOutvoted) {
+      transition(() => identity.reopen(group));
+    } else if (fork?.wins || isSameSide) {
       if (group.isContradicted) transition(() => identity.reopen(group));
       if (fork?.wins) this.#stopWaitingFor(name);
-    } else if (other.hasLeader && (fork !== undefined || group.isContradicted) && !isUndecided) {
+    } else if (hasLeader && (fork !== undefined || group.isContradicted) && !isUndecided) {
       transition(() => this.#giveIn(group, fork));
     } else if (
       fork?.hasForgotten &&
-      (own!.voters.length < other.voters.length ||
-        this.#meetsMajority(group, memberId(name, incarnation), other))
+      (own!.voters.length < other.voters.length || this.#meetsMajority(group, peer, other))
     ) {
-      this.#suspend(group, name, incarnation);
+      this.#suspend(group, name, incarnation, false);
     } else if (this.#hasWaitedInVain(group)) transition(() => identity.reopen(group));
     if (fork === undefined) return undefined;
     return `${fork.hasForgotten ? "this member" : name} has continued from an older copy of a ` +
@@ -115,7 +129,25 @@ export class HistoryGuard {
     return recent.length > voters.length / 2;
   }
 
-  /** A leader that has resumed commits its gap first. One that never restarted commits none. */
+  /** Notes which history a peer has. @returns Whether too few voters are left with this one. */
+  #isOutvoted(group: RaftGroup, { voters }: ClusterSummary, peer: MemberId, fork?: Fork): boolean {
+    const known = this.#dissenters.get(group);
+    const dissenters = voters.map(([id]) => id)
+      .filter((id) => id === peer ? fork !== undefined : known?.includes(id));
+    this.#dissenters.set(group, dissenters);
+    return dissenters.length > 0 && dissenters.length >= voters.length / 2;
+  }
+
+  /** A leader that this member followed until its restore may not have noticed the loss of its majority. */
+  #mayCountFormerProcess({ state }: RaftGroup, { history }: ClusterSummary): boolean {
+    const { clock, timing, identity } = this.#options;
+    return clock.now() - this.#startedMs < timing.quorumMs &&
+      (history?.sessions ?? []).some(([id, session]) =>
+        id === identity.member && session > state.version
+      );
+  }
+
+  /** A leader commits its gap first. In releases up to 0.8.0, one that never restarted commits none. */
   #mayCommitGap({ position: [, term] }: ClusterSummary): boolean {
     const { clock, timing } = this.#options;
     if (term > this.#gapless.term) this.#gapless = { term, sinceMs: clock.now() };
@@ -139,10 +171,10 @@ export class HistoryGuard {
   }
 
   /** Its Raft messages would also keep the others from electing their leader. */
-  #suspend(group: RaftGroup, peer: string, incarnation: number): void {
+  #suspend(group: RaftGroup, peer: string, incarnation: number, isOutvoted: boolean): void {
     if (this.#suspended?.group === group) return void this.#suspended.peers.set(peer, incarnation);
     const { dropSession, logger, fail } = this.#options;
-    this.#suspended = { group, peers: new Map([[peer, incarnation]]) };
+    this.#suspended = { group, peers: new Map([[peer, incarnation]]), isOutvoted };
     logger.error(causeOf(this.#suspended));
     dropSession();
     group.close().catch(fail);

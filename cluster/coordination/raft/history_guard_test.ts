@@ -81,6 +81,44 @@ describe("a member whose Raft log a leader contradicts", () => {
   });
 });
 
+describe("a voter that was restored to a history which its cluster has abandoned", () => {
+  const leading = (sessions) => {
+    const cluster = older("abc", { hasLeader: true });
+    return { ...cluster, history: { ...cluster.history, sessions } };
+  };
+
+  it("gives in only once the leader no longer counts on its previous process", () => {
+    const { see, clock } = guarding(INTACT, false);
+    const acts = [0, 1_999, 2_000].map((ms) => (clock.nowMs = ms, see(leading([["b~1", 1_001]]))));
+    assertEquals(acts, [[], [], ["gives up its log"]]);
+  });
+
+  it("gives in at once to a leader that it has never followed", () => {
+    const sessions = [["a~1", 1_001], ["b~1", 50]];
+    assertEquals(guarding(INTACT, false).see(leading(sessions)), ["gives up its log"]);
+  });
+});
+
+describe("a member whose voters were restored a second time", () => {
+  it("suspends itself once the rest are no majority, and gives in to their leader", () => {
+    const { see } = guarding(older("abc"), false);
+    assertEquals([see(INTACT), see(INTACT), see(INTACT, "d"), see(INTACT, "c", 2)].flat(), []);
+    assertEquals([see(INTACT, "c"), see(INTACT)], [["suspends"], []]);
+    const resumed = summary("abc", 2_005, { gaps: [[50, 2_000]], term: 12, hasLeader: true });
+    assertEquals(see(resumed), ["gives up all"]);
+  });
+
+  it("suspends itself for one of two voters", () => {
+    assertEquals(guarding(older("ab"), false).see(summary("ab", 50)), ["suspends"]);
+  });
+
+  it("resumes when one of them is back with its own history", () => {
+    const { see } = guarding(older("abc"), false);
+    assertEquals([see(INTACT), see(INTACT, "c")], [[], ["suspends"]]);
+    assertEquals([see({ ...INTACT, history: undefined }), see(older("abc"))], [[], ["reopens"]]);
+  });
+});
+
 describe("a member that has continued from an older copy", () => {
   it("suspends itself once, and gives in only to a leader", () => {
     const { guard, see } = guarding(older("b"), false);

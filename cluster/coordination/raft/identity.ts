@@ -339,6 +339,7 @@ export class RaftIdentity {
         : stores.reopen(),
       bootstraps,
       isResumed,
+      isDurable: stores.durable,
       peerLevel,
       gone,
       snapshotEntries: this.#options.snapshotEntries,

@@ -53,8 +53,8 @@ export const scenario: Scenario = {
       what: "A restored cluster reissues the epochs that it has forgotten.",
       patches: [{
         file: "cluster/coordination/raft/group.ts",
-        search: "if (isResumed && hasFeature",
-        replace: "if (false && hasFeature",
+        search: "isDurable && !isNew",
+        replace: "false",
       }],
     },
     {

@@ -1,0 +1,92 @@
+// @ts-nocheck: test code
+import { assertEquals } from "@std/assert";
+import { describe, it } from "node:test";
+import { range } from "../_harness.ts";
+import { withDisks } from "./_harness.ts";
+
+const KEYS = range(24).map((i) => `key${i}`);
+
+/** Three members. `boot` starts groups of names, such as "b,ad", one after another. */
+async function three() {
+  const { world, disks, join } = withDisks();
+  const members = new Map();
+  const start = (names) =>
+    Promise.all([...names].map(async (name) => {
+      members.delete(name);
+      members.set(name, await join(name));
+    }));
+  const write = async (name, value) => {
+    await Promise.all(KEYS.map((key) => members.get(name).store("s").set(key, value)));
+    await world.advance(1_000);
+  };
+  const boot = async (order, delayMs) => {
+    for (const names of order.split(",")) {
+      start(names).catch(() => {});
+      await world.advance(delayMs);
+    }
+    await world.advance(30_000);
+  };
+  const read = (names) =>
+    Promise.all([...names].map(async (name) => {
+      const member = members.get(name);
+      if (!member?.health.ready) return `${name} is not ready`;
+      return [...new Set(await Promise.all(KEYS.map((key) => member.store("s").get(key))))].join();
+    }));
+  const snapshot = () => new Map([...disks].map(([name, disk]) => [name, disk.snapshot()]));
+  const crash = (names) => [...names].forEach((name) => world.crash(name));
+  await start("abc");
+  await world.advance(15_000);
+  return { world, members, start, write, boot, read, snapshot, crash };
+}
+
+describe("a restored voter that elects a member which had lagged and never restarted", () => {
+  for (const [lagging, intact, restored] of ["bac", "cab"]) {
+    for (const pattern of ["R,Id", "R,d,I", "d,R,I", "I,R,d"]) {
+      const order = pattern.replace("R", restored).replace("I", intact);
+      it(`loses to the intact voters, with "${lagging}" lagging and the boot order ${order}`, async () => {
+        const { world, start, write, boot, read, snapshot, crash } = await three();
+        await write("a", "open");
+        const restore = snapshot().get(restored);
+        world.split([lagging], [intact, restored]);
+        const joining = start("d");
+        await world.advance(100);
+        world.split([lagging], [intact, restored, "d"]);
+        await Promise.all([joining, world.advance(90_000)]);
+        await write(intact, "paid");
+        crash([intact, restored, "d"]);
+        restore();
+        world.split();
+        await world.advance(3_000);
+        await boot(order, 4_000);
+        assertEquals(await read("abcd"), ["paid", "paid", "paid", "paid"]);
+      });
+    }
+  }
+});
+
+describe("two voters that are restored to a history which an earlier restore has abandoned", () => {
+  for (const order of ["ab", "a,b", "c,ab", "ab,c", "c,a,b", "a,c,b"]) {
+    it(`take the third member with them, in the boot order ${order}`, async () => {
+      const { world, members, start, write, boot, read, snapshot, crash } = await three();
+      await write("a", "monday");
+      const monday = snapshot();
+      await members.get("c").close();
+      await start("c");
+      await world.advance(10_000);
+      await write("a", "tuesday");
+      const tuesday = snapshot();
+      crash("abc");
+      for (const restore of monday.values()) restore();
+      await world.advance(3_000);
+      await boot("abc", 0);
+      await write("a", "restored");
+      crash(order.replaceAll(",", ""));
+      for (const name of "ab") tuesday.get(name)();
+      await world.advance(1_000);
+      await boot(order, 4_000);
+      assertEquals(await read("abc"), ["tuesday", "tuesday", "tuesday"]);
+      const reasons = members.get("a").health.reasons.map((reason) => reason.slice(0, 15));
+      assertEquals(reasons, ["c has set aside"]);
+    });
+  }
+});
