@@ -1,7 +1,7 @@
 /**
  * Decides between two histories of one Raft cluster, of which one has continued from an older disk.
  *
- * A cluster that resumes skips to the version of the wall clock, and records that gap. No version
+ * A new controller skips to the version of the wall clock, and records that gap. No version
  * of its own history lies inside a gap, so a peer that knows such a version has commits that the
  * cluster has forgotten.
  *
