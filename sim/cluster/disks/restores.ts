@@ -26,8 +26,6 @@ export interface Backup {
   /** The incarnations of the members. */
   readonly members: string;
   readonly voters: readonly string[];
-  /** The version of the cluster state. */
-  readonly version: number;
 }
 
 /** The Raft voters that a process knows. */
@@ -43,20 +41,13 @@ export async function restoreSeveral(site: Site): Promise<void> {
   const backups = drawBackups(site);
   const victims = [...backups.keys()];
   const hasSameMembers = backups.values().every(({ members }) => members === site.members);
-  const controller = site.checks.all.find(({ strategy }) => strategy?.controller?.self)?.name;
   const stopsAll = world.chance(0.75);
   if (stopsAll) await stopAll(site);
   else await Promise.all(victims.map((slot) => pods.stop(slot, pick(STOPS, world.random))));
   const hasSameVoters = backups.values().every(({ voters }) => `${voters}` === `${site.voters}`);
   const intactVoters = site.voters.filter((id) => !victims.some(({ name }) => name === nameOf(id)));
-  // Voters from a history that an earlier restore has ended yield to a running controller, and give up their votes.
-  const losesVotes = site.checks.all.some(({ name }) => name === controller) &&
-    backups.entries().some(([{ name }, { version }]) =>
-      site.voters.some((id) => nameOf(id) === name) &&
-      older.state.gaps?.some(([after, next]) => after < version && version < next)
-    );
   const mustRecover = hasSameMembers &&
-    ((hasSameVoters && !losesVotes) || intactVoters.length > site.voters.length / 2);
+    (hasSameVoters || intactVoters.length > site.voters.length / 2);
   for (const [slot, backup] of backups) {
     world.log(
       `restores ${slot.name} from the time of ${backup.members}, with the voters ${backup.voters}`,

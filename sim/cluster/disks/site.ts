@@ -65,8 +65,7 @@ export class Site implements Workload {
     const { slots, living } = this.world;
     const running = slots.filter(({ addr }) => living.has(addr));
     const disks = new Map(running.map((slot) => [slot, this.machines.volumeOf(slot).copy()]));
-    const [voters, { version }] = [votersOf(this.checks.all[0]!), this.older.state];
-    this.backups.push({ disks, members: this.members, voters, version });
+    this.backups.push({ disks, members: this.members, voters: votersOf(this.checks.all[0]!) });
     if (running.length < slots.length) return;
     for (const [{ name }, disk] of disks) this.#copies.get(name)!.push(disk);
   }
