@@ -135,7 +135,7 @@ export class HistoryGuard {
     const dissenters = voters.map(([id]) => id)
       .filter((id) => id === peer ? fork !== undefined : known?.includes(id));
     this.#dissenters.set(group, dissenters);
-    return dissenters.length > 0 && dissenters.length >= voters.length / 2;
+    return dissenters.length >= voters.length / 2;
   }
 
   /** A leader that this member followed until its restore may not have noticed the loss of its majority. */

@@ -158,6 +158,12 @@ describe("a member that has continued from an older copy", () => {
     assertEquals(guarding(older("bde"), false).see(INTACT), []);
   });
 
+  it("keeps serving beside half of such a group", () => {
+    const { see } = guarding(older("bdef"), false);
+    const four = summary("abcg", 50);
+    assertEquals([see(four), see(four, "c"), see(four, "g")], [[], [], ["suspends"]]);
+  });
+
   it("suspends itself for a majority of such a group, unless one of them has fallen silent", () => {
     const { see, clock } = guarding(older("bde"), false);
     assertEquals([see(INTACT), see(INTACT), see(INTACT, "f")], [[], [], []]);
