@@ -85,9 +85,13 @@ export class RaftGroup {
     this.#storedCommitIndex = node.status.commitIndex;
     this.checkDisk = diskCheck(node, leaseMs);
     this.#machine = machine;
+    const offsetMs = strategyOptions.wallMs() - strategyOptions.clock.now();
+    const steadyMs = (): number => strategyOptions.clock.now() + offsetMs;
     let pending: Promise<void> | undefined;
     this.#complete = () =>
-      pending ??= completeBootstrap(node, machine, options).finally(() => pending = undefined);
+      pending ??= completeBootstrap(node, machine, options, steadyMs).finally(() =>
+        pending = undefined
+      );
     const graceEndMs = strategyOptions.clock.now() + JOIN_GRACE_MS;
     this.controller = raftController(node, {
       ...strategyOptions,
@@ -309,11 +313,16 @@ export class RaftGroup {
   }
 }
 
-/** Commits any missing bootstrap commands. The first member may have crashed between them. */
+/**
+ * Commits any missing bootstrap commands. The first member may have crashed between them.
+ *
+ * @param steadyMs The wall time, without the clock's jumps since the group was opened.
+ */
 async function completeBootstrap(
   node: RaftNode<Outcome>,
   machine: ClusterStateMachine,
-  { cluster, member, isDurable, gone, strategyOptions }: RaftGroupOptions,
+  { cluster, member, isResumed, isDurable, gone, strategyOptions }: RaftGroupOptions,
+  steadyMs: () => number,
 ): Promise<void> {
   const { partitions = 64, hash = "xxh64", wallMs, profile } = strategyOptions;
   const isNew = machine.state.cluster !== cluster;
@@ -331,12 +340,12 @@ async function completeBootstrap(
     await node.propose(encodeCommand({ type: "join", member, profile: profile() }));
   }
   // Restored disks have forgotten the numbers that were issued after their snapshots. A leader that
-  // never restarted may lack them too, if it had lagged and a restored voter has elected it.
-  const past = versionAt(wallMs());
-  const mayHaveForgotten = isDurable && !isNew;
-  if (
-    mayHaveForgotten && hasFeature(machine.state, "versionSkips") && past > machine.state.version
-  ) {
+  // has lost its lease may lack them too, if a restored voter has elected it.
+  const mayHaveLagged = isDurable && !isNew && !strategyOptions.holdsLease();
+  // A skip cannot be undone, so one that is only a precaution ignores jumps of the clock.
+  const past = versionAt(isResumed ? wallMs() : Math.min(wallMs(), steadyMs()));
+  const isDue = (isResumed || mayHaveLagged) && past > machine.state.version;
+  if (isDue && hasFeature(machine.state, "versionSkips")) {
     await node.propose(encodeCommand({ type: "advance", past }));
   }
 }

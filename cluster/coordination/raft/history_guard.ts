@@ -147,7 +147,7 @@ export class HistoryGuard {
       );
   }
 
-  /** A leader commits its gap first. In releases up to 0.8.0, one that never restarted commits none. */
+  /** A leader commits its gap first. One that never restarted may commit none. */
   #mayCommitGap({ position: [, term] }: ClusterSummary): boolean {
     const { clock, timing } = this.#options;
     if (term > this.#gapless.term) this.#gapless = { term, sinceMs: clock.now() };

@@ -8,23 +8,33 @@ import { Cluster, type ClusterOptions, memory, type MemoryCoordination } from ".
 import { inMemory } from "../../coordination/memory/memory.ts";
 import { RaftStrategy } from "../../coordination/raft/mod.ts";
 
-/** Members in virtual time, each name with a simulated disk. `errors` collects errors in the log, and lost partitions. */
+/**
+ * Members in virtual time, each name with a simulated disk. `errors` collects errors in the log, and
+ * lost partitions. `skewsMs` moves the wall clock by which a member coordinates.
+ */
 export function withDisks(options: Partial<ClusterOptions> = {}): {
   world: MemoryCoordination;
   disks: Map<string, PersistentStorage>;
   errors: string[];
+  skewsMs: Map<string, number>;
   join: (name: string, more?: Partial<ClusterOptions>) => Promise<Cluster>;
 } {
   const world = inMemory("memory", backendOf(memory())!);
   const random = new Streams(1).named("disks");
   const disks = new Map<string, PersistentStorage>();
   const errors: string[] = [];
+  const skewsMs = new Map<string, number>();
   const backend = backendOf(world)!;
   const onDisks = coordination("raft", {
     durable: true,
     load: () =>
       Promise.resolve((context) =>
-        new RaftStrategy({ ...context, leaseMs: 2_500, stores: disks.get(context.name)! })
+        new RaftStrategy({
+          ...context,
+          wallMs: () => context.wallMs() + (skewsMs.get(context.name) ?? 0),
+          leaseMs: 2_500,
+          stores: disks.get(context.name)!,
+        })
       ),
     simulatedHost: (name) => ({
       ...backend.simulatedHost!(name),
@@ -45,7 +55,7 @@ export function withDisks(options: Partial<ClusterOptions> = {}): {
     cluster.addEventListener("partitionLost", () => errors.push("partitionLost"));
     return cluster;
   };
-  return { world, disks, errors, join };
+  return { world, disks, errors, skewsMs, join };
 }
 
 /**

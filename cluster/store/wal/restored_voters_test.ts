@@ -1,14 +1,15 @@
 // @ts-nocheck: test code
 import { assertEquals } from "@std/assert";
 import { describe, it } from "node:test";
+import { VERSIONS_PER_SECOND } from "../../coordination/core/versions.ts";
 import { range } from "../_harness.ts";
-import { withDisks } from "./_harness.ts";
+import { runtimeOf, withDisks } from "./_harness.ts";
 
 const KEYS = range(24).map((i) => `key${i}`);
 
 /** Three members. `boot` starts groups of names, such as "b,ad", one after another. */
 async function three() {
-  const { world, disks, join } = withDisks();
+  const { world, disks, skewsMs, join } = withDisks();
   const members = new Map();
   const start = (names) =>
     Promise.all([...names].map(async (name) => {
@@ -36,7 +37,7 @@ async function three() {
   const crash = (names) => [...names].forEach((name) => world.crash(name));
   await start("abc");
   await world.advance(15_000);
-  return { world, members, start, write, boot, read, snapshot, crash };
+  return { world, members, skewsMs, start, write, boot, read, snapshot, crash };
 }
 
 describe("a restored voter that elects a member which had lagged and never restarted", () => {
@@ -62,6 +63,31 @@ describe("a restored voter that elects a member which had lagged and never resta
       });
     }
   }
+});
+
+describe("a new controller that never restarted", () => {
+  const skippedMinutes = (member) =>
+    (runtimeOf(member).state.gaps ?? []).map(([from, to]) =>
+      Math.round((to - from) / VERSIONS_PER_SECOND / 60)
+    );
+
+  it("skips no versions while it holds its lease", async () => {
+    const { world, members, write, crash } = await three();
+    crash("a");
+    await world.advance(10_000);
+    await write("b", "paid");
+    assertEquals(skippedMinutes(members.get("b")), []);
+  });
+
+  it("ignores a jump of its clock when it skips versions after an outage", async () => {
+    const { world, members, skewsMs } = await three();
+    for (const name of "abc") skewsMs.set(name, 3_600_000);
+    world.split(["a"], ["b"], ["c"]);
+    await world.advance(40_000);
+    world.split();
+    await world.advance(10_000);
+    assertEquals(skippedMinutes(members.get("b")), [1]);
+  });
 });
 
 describe("two voters that are restored to a history which an earlier restore has abandoned", () => {

@@ -53,7 +53,7 @@ export const scenario: Scenario = {
       what: "A restored cluster reissues the epochs that it has forgotten.",
       patches: [{
         file: "cluster/coordination/raft/group.ts",
-        search: "isDurable && !isNew",
+        search: "(isResumed || mayHaveLagged)",
         replace: "false",
       }],
     },

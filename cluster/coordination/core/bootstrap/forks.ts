@@ -1,9 +1,9 @@
 /**
  * Decides between two histories of one Raft cluster, of which one has continued from an older disk.
  *
- * A new controller skips to the version of the wall clock, and records that gap. No version
- * of its own history lies inside a gap, so a peer that knows such a version has commits that the
- * cluster has forgotten.
+ * A controller that has restarted or lost its lease skips to the version of the wall clock, and
+ * records that gap. No version of its own history lies inside a gap, so a peer that knows such a
+ * version has commits that the cluster has forgotten.
  *
  * @module
  */
