@@ -59,6 +59,9 @@ const JOIN_GRACE_MS = 5_000;
 const CAMPAIGN_STAGGER_MS = 50;
 const CAMPAIGN_RETRIES = 3;
 
+/** A clock beyond this version, in the year 2156, is wrong, and would use up the safe integers. */
+const MAX_SKIP_TARGET = 2 ** 52;
+
 const ROUTINE: ReadonlySet<string> = new Set(["refused", "a member cannot be reached"]);
 
 /** A member of one cluster. */
@@ -344,7 +347,8 @@ async function completeBootstrap(
   const mayHaveLagged = isDurable && !isNew && !strategyOptions.holdsLease();
   // A skip cannot be undone, so one that is only a precaution ignores jumps of the clock.
   const past = versionAt(isResumed ? wallMs() : Math.min(wallMs(), steadyMs()));
-  const isDue = (isResumed || mayHaveLagged) && past > machine.state.version;
+  const isDue = (isResumed || mayHaveLagged) && past > machine.state.version &&
+    past < MAX_SKIP_TARGET;
   if (isDue && hasFeature(machine.state, "versionSkips")) {
     await node.propose(encodeCommand({ type: "advance", past }));
   }

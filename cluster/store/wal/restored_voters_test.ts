@@ -90,6 +90,19 @@ describe("a new controller that never restarted", () => {
   });
 });
 
+describe("a restart under a clock that is centuries ahead", () => {
+  it("leaves a cluster that serves once the clock is right", async () => {
+    const { skewsMs, write, boot, read, crash } = await three();
+    await write("a", "paid");
+    for (const skewMs of [285 * 365 * 86_400_000, 0]) {
+      crash("abc");
+      for (const name of "abc") skewsMs.set(name, skewMs);
+      await boot("abc", 0);
+    }
+    assertEquals(await read("abc"), ["paid", "paid", "paid"]);
+  });
+});
+
 describe("two voters that are restored to a history which an earlier restore has abandoned", () => {
   for (const order of ["ab", "a,b", "c,ab", "ab,c", "c,a,b", "a,c,b"]) {
     it(`take the third member with them, in the boot order ${order}`, async () => {
