@@ -6,7 +6,7 @@
  */
 import { type Fork, judgeFork } from "../core/bootstrap/forks.ts";
 import type { ClusterSummary, Hello } from "../core/bootstrap/hello.ts";
-import { type MemberId, memberId } from "../core/state.ts";
+import { type MemberId, memberId, nameOf } from "../core/state.ts";
 import type { Timing } from "../core/timing.ts";
 import type { StrategyOptions } from "../strategy.ts";
 import type { RaftGroup } from "./group.ts";
@@ -64,6 +64,7 @@ export class HistoryGuard {
 
   /** Takes a peer's hello. @returns Why its claims must be ignored, if they must. */
   observe(hello: Hello): string | undefined {
+    this.#dropFormerIncarnation(hello);
     const why = this.#compare(hello);
     // A new incarnation no longer has the log that won.
     const known = this.#suspended?.peers.get(hello.name);
@@ -92,12 +93,14 @@ export class HistoryGuard {
       own!.voters.some(([id]) => !other.voters.some(([voter]) => voter === id)) &&
       (other.history?.version ?? Infinity) < group.state.version && this.#mayCommitGap(other);
     const hasLeader = other.hasLeader && !this.#mayCountFormerProcess(group, other);
-    const isOutvoted = other.history !== undefined && this.#isOutvoted(group, own!, peer, fork);
+    if (other.history !== undefined) this.#noteHistory(group, own!, peer, fork !== undefined);
+    const isOutvoted = (this.#dissenters.get(group)?.length ?? 0) >= own!.voters.length / 2;
     const suspended = this.#suspended;
     // A history that has lost its voters to a second restore would still win their elections.
     if (isOutvoted && fork?.wins && fork.hasForgotten) {
-      this.#suspend(group, name, incarnation, true);
-    } else if (suspended?.group === group && suspended.isOutvoted && other.history && !isOutvoted) {
+      if (hasLeader) transition(() => this.#giveIn(group, fork));
+      else this.#suspend(group, name, incarnation, true);
+    } else if (suspended?.group === group && suspended.isOutvoted && !isOutvoted) {
       transition(() => identity.reopen(group));
     } else if (fork?.wins || isSameSide) {
       if (group.isContradicted) transition(() => identity.reopen(group));
@@ -129,13 +132,23 @@ export class HistoryGuard {
     return recent.length > voters.length / 2;
   }
 
-  /** Notes which history a peer has. @returns Whether too few voters are left with this one. */
-  #isOutvoted(group: RaftGroup, { voters }: ClusterSummary, peer: MemberId, fork?: Fork): boolean {
+  #noteHistory(group: RaftGroup, own: ClusterSummary, peer: MemberId, differs: boolean): void {
     const known = this.#dissenters.get(group);
-    const dissenters = voters.map(([id]) => id)
-      .filter((id) => id === peer ? fork !== undefined : known?.includes(id));
-    this.#dissenters.set(group, dissenters);
-    return dissenters.length >= voters.length / 2;
+    const ids = own.voters.map(([id]) => id);
+    this.#dissenters.set(group, ids.filter((id) => id === peer ? differs : known?.includes(id)));
+  }
+
+  /** A voter that has given up its log supports neither history. */
+  #dropFormerIncarnation({ name, incarnation }: Hello): void {
+    const { group } = this.#options.identity;
+    const known = group && this.#dissenters.get(group);
+    const peer = memberId(name, incarnation);
+    if (known) {
+      this.#dissenters.set(
+        group,
+        known.filter((id) => id === peer || nameOf(id) !== name),
+      );
+    }
   }
 
   /** A leader that this member followed until its restore may not have noticed the loss of its majority. */

@@ -104,8 +104,12 @@ describe("a member whose voters were restored a second time", () => {
     const { see } = guarding(older("abc"), false);
     assertEquals([see(INTACT), see(INTACT), see(INTACT, "d"), see(INTACT, "c", 2)].flat(), []);
     assertEquals([see(INTACT, "c"), see(INTACT)], [["suspends"], []]);
-    const resumed = summary("abc", 2_005, { gaps: [[50, 2_000]], term: 12, hasLeader: true });
-    assertEquals(see(resumed), ["gives up all"]);
+    assertEquals(see({ ...INTACT, hasLeader: true }), ["gives up all"]);
+  });
+
+  it("counts no voter that has given up its log since", () => {
+    const { see } = guarding(older("abc"), false);
+    assertEquals([see(INTACT), see(undefined, "a", 2), see(INTACT, "c")], [[], [], []]);
   });
 
   it("suspends itself for one of two voters", () => {

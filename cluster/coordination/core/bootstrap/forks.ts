@@ -61,9 +61,7 @@ export function judgeFork(own: Side, other: Side): Fork | undefined {
   const hasForgotten = ownFork && otherFork
     ? (other.voters.length - own.voters.length || ownFork[1] - otherFork[1]) > 0
     : ownFork !== undefined;
-  const prevails = hasForgotten
-    ? displaces(own, ownFork!, other)
-    : displaces(other, otherFork!, own);
+  const prevails = hasForgotten ? blocks(own, ownFork!, other) : blocks(other, otherFork!, own);
   return { hasForgotten, wins: hasForgotten === prevails };
 }
 
@@ -77,20 +75,12 @@ function isInside([after, next]: VersionGap, version: number): boolean {
   return after < version && version < next;
 }
 
-/** A second restore can have given the voters back to the other side, whose last gap is then the later one. */
-function displaces(forgetful: Side, fork: VersionGap, other: Side): boolean {
-  const latest = other.history.gaps.at(-1);
-  const isRetaken = latest !== undefined && latest[1] > forgetful.history.gaps.at(-1)![1] &&
-    blocks(other, latest, forgetful);
-  return blocks(forgetful, fork, other) && !isRetaken;
-}
-
-/** Whether one side has taken so many of the other's voters since a gap that the rest are no majority. */
-function blocks(side: Side, [, forkVersion]: VersionGap, other: Side): boolean {
-  const ownVoters = side.voters.map(([id]) => id);
+/** Whether the forgetful side has so many of the other's voters that the rest are no majority. */
+function blocks(forgetful: Side, [, forkVersion]: VersionGap, other: Side): boolean {
+  const ownVoters = forgetful.voters.map(([id]) => id);
   const followers = new Set([
-    side.member,
-    ...side.history.sessions.flatMap(([id, session]) => session > forkVersion ? id : []),
+    forgetful.member,
+    ...forgetful.history.sessions.flatMap(([id, session]) => session > forkVersion ? id : []),
   ]);
   return [other.voters, other.outgoing ?? []].some((group) => {
     const voters = group.map(([id]) => id);

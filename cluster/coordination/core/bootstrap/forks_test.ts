@@ -66,27 +66,6 @@ describe("a fork of a Raft cluster", () => {
     ["half of the voters block the others", older, side("b", "ab", 50), FORGETS, true],
     ["joint consensus needs both halves", older, side("b", "abc", 50, [], {}, "a"), FORGETS, true],
     [
-      "a restored majority loses to a later restore of its voters",
-      side("c", "abc", 1_005, [[10, 1_000]], { a: 1_001, b: 1_002, c: 1_003 }),
-      side("a", "abc", 2_000, [[50, 2_000]]),
-      FORGETS,
-      false,
-    ],
-    [
-      "but wins again after a third",
-      side("c", "abc", 3_000, [[10, 1_000], [1_005, 3_000]]),
-      side("a", "abc", 2_000, [[50, 2_000]]),
-      FORGETS,
-      true,
-    ],
-    [
-      "and wins against a later restart that has too few of its voters",
-      side("c", "abc", 1_005, [[10, 1_000]], { a: 1_001 }),
-      side("a", "a", 2_000, [[50, 2_000]]),
-      FORGETS,
-      true,
-    ],
-    [
       "the earlier of two like histories remembers",
       side("a", "abc", 905, [[10, 900]]),
       side("b", "abc", 1_005, [[10, 1_000]]),
