@@ -32,6 +32,7 @@ import "../cluster/coordination/controller/controller_test.ts";
 import "../cluster/coordination/controller/renewal_test.ts";
 import "../cluster/coordination/controller/replica_recovery_test.ts";
 import "../cluster/coordination/coordination_test.ts";
+import "../cluster/coordination/core/bootstrap/abstention_test.ts";
 import "../cluster/coordination/core/bootstrap/evidence_test.ts";
 import "../cluster/coordination/core/bootstrap/forks_test.ts";
 import "../cluster/coordination/core/bootstrap/successors_test.ts";

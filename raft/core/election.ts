@@ -22,11 +22,15 @@ const noData = new Uint8Array(0);
  * have the only copy of that entry, in which case no other node can win.
  */
 export function isPromotable(s: RaftState): boolean {
-  // Peers reject terms above `maxTerm`.
-  if (s.restoring !== undefined || s.term >= maxTerm) return false;
+  if (!canStartTerm(s)) return false;
   const { latest } = s.configs;
   if (isVoter(latest.config, s.id)) return true;
   return latest.index > s.commit && isVoter(s.configs.at(s.commit).config, s.id);
+}
+
+function canStartTerm(s: RaftState): boolean {
+  // Peers reject terms above `maxTerm`.
+  return s.restoring === undefined && s.term < maxTerm;
 }
 
 /** Whether a leader, possibly this node, is known to be alive (thesis §4.2.3). */
@@ -38,7 +42,9 @@ export function isInLease(s: RaftState): boolean {
 
 /** Starts an election, with a pre-vote if enabled. A no-op on the leader. */
 export function campaign(s: RaftState): void {
-  if (s.role === "leader" || !isPromotable(s)) return;
+  const isLearner = s.settings.learnersMayCampaign &&
+    s.configs.latest.config.learners.includes(s.id);
+  if (s.role === "leader" || !(isLearner ? canStartTerm(s) : isPromotable(s))) return;
   if (s.settings.preVote) preCampaign(s);
   else becomeCandidate(s, false);
 }

@@ -27,6 +27,13 @@ export interface RaftOptions {
    */
   readonly breaksTies?: boolean;
   /**
+   * Whether the input `campaign` starts an election on a learner. If the voters elect it, it hands
+   * them its log and steps down.
+   *
+   * @default {false}
+   */
+  readonly learnersMayCampaign?: boolean;
+  /**
    * A voter that rejects a stale candidate campaigns within one heartbeat interval for each competing
    * voter. This limits that interval. 0 or more. @default {Infinity}
    */
@@ -103,6 +110,7 @@ export const defaultRaftSettings: RaftSettings = Object.freeze({
   minTerm: 0,
   preVote: true,
   breaksTies: false,
+  learnersMayCampaign: false,
   maxCampaignSlotMs: Infinity,
   checkQuorum: true,
   quorumGraceMs: 0,

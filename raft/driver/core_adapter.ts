@@ -34,7 +34,7 @@ export function createCore<Result>(
     learnerHeartbeatMs: options.learnerHeartbeatIntervalMs,
     minTerm: options.minTerm,
     ...(Reflect.get(options, CONTROL_PLANE)
-      ? { breaksTies: true, quorumGraceMs: options.electionTimeoutMs }
+      ? { breaksTies: true, learnersMayCampaign: true, quorumGraceMs: options.electionTimeoutMs }
       // A round trip fits in a tenth of the timeout, so rarer heartbeats need not slow an election.
       : { maxCampaignSlotMs: options.electionTimeoutMs / 10 }),
     electionTimeoutMs: options.electionTimeoutMs,

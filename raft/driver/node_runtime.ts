@@ -13,7 +13,7 @@ import type { Entry, NodeId, SnapshotMeta } from "../core/entry.ts";
 import type { OpenedLog } from "../log_store.ts";
 import type { ResolvedRaftNodeOptions } from "../node/node_options.ts";
 import { defaultRaftSettings } from "../core/options.ts";
-import { CONTROL_PLANE } from "./control_plane.ts";
+import { CONTROL_PLANE, type ControlPlane } from "./control_plane.ts";
 import { RaftTransport } from "../transport/raft_transport.ts";
 import type { Forwarded } from "../wire/proposal_codec.ts";
 import { Announcer } from "./announcer.ts";
@@ -271,11 +271,12 @@ export class NodeRuntime<Result> {
 
   #createTransport(feed: (input: RaftInput) => void, opened: OpenedLog): RaftTransport {
     const { options } = this;
+    const controlPlane: ControlPlane | undefined = Reflect.get(options, CONTROL_PLANE);
     return new RaftTransport({
       transport: withSecret(options, this.announcer),
       clock: options.clock,
       random: options.random,
-      ...(!Reflect.get(options, CONTROL_PLANE) && { defer: options.defer }),
+      ...(!controlPlane && { defer: options.defer }),
       cluster: options.clusterName,
       id: options.id,
       address: options.address,
@@ -287,13 +288,15 @@ export class NodeRuntime<Result> {
       fallbacks: options.bootstrap?.map(({ id, address }) => [id, address] as const) ?? [],
       ...(options.transportLimits && { limits: options.transportLimits }),
       handlers: {
-        message: (message) => feed({ type: "message", message }),
+        message: (message) => {
+          if (controlPlane?.accepts(message) !== false) feed({ type: "message", message });
+        },
         forwarded: (from, forwarded) => this.#forwarded(from, forwarded),
         snapshot: (message) => this.snapshots.begin(message),
         snapshotReceived: (message) => this.snapshots.received(message),
         unreachable: (node, error) => {
           this.announcer.unreachable(node, error);
-          Reflect.get(options, CONTROL_PLANE)?.(node);
+          controlPlane?.unreachable(node);
           feed({ type: "unreachable", node });
         },
         admit: (id, storageId, address) => this.storages.admit(id, storageId, address),

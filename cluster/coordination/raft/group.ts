@@ -7,10 +7,11 @@ import type { Clock } from "../../../kit/clock.ts";
 import { InvariantError } from "../../../kit/pure/assert.ts";
 import { InconsistentLogError } from "../../../raft/inconsistent_log_error.ts";
 import { RaftNode, recoverCluster } from "../../../raft/mod.ts";
-import { CONTROL_PLANE } from "../../../raft/driver/control_plane.ts";
+import { CONTROL_PLANE, type ControlPlane } from "../../../raft/driver/control_plane.ts";
 import type { Transport } from "../../../transport/transport.ts";
 import { encodeCommand } from "../codec.ts";
 import { type Outcome } from "../core/commands.ts";
+import { Abstention } from "../core/bootstrap/abstention.ts";
 import { type Hello, NO_POSITION, type Position } from "../core/bootstrap/hello.ts";
 import type { VoterView } from "../core/bootstrap/kept_votes.ts";
 import { hasFeature } from "../core/features.ts";
@@ -70,6 +71,7 @@ export class RaftGroup {
   readonly node: RaftNode<Outcome>;
   readonly controller: Controller;
   readonly checkDisk: DiskCheck;
+  readonly abstention: Abstention;
   readonly #machine: ClusterStateMachine;
   readonly #moved: Moved = new Map();
   readonly #complete: () => Promise<void>;
@@ -87,6 +89,9 @@ export class RaftGroup {
     this.node = node;
     this.#storedCommitIndex = node.status.commitIndex;
     this.checkDisk = diskCheck(node, leaseMs);
+    this.abstention = new Abstention(timingOf(leaseMs));
+    if (options.isResumed) this.abstention.listen(strategyOptions.clock.now());
+    node.events.addEventListener("role", ({ detail }) => detail.leader && this.abstention.led());
     this.#machine = machine;
     const offsetMs = strategyOptions.wallMs() - strategyOptions.clock.now();
     const steadyMs = (): number => strategyOptions.clock.now() + offsetMs;
@@ -111,7 +116,7 @@ export class RaftGroup {
   /** Starts the Raft node. */
   static async open(options: RaftGroupOptions): Promise<RaftGroup> {
     const { cluster, member, addr, transport, stores, bootstraps, strategyOptions } = options;
-    const { wallMs, random, defer, logger, suspect } = strategyOptions;
+    const { clock, wallMs, random, defer, logger, suspect } = strategyOptions;
     const { snapshotEntries = 1_024, id = raftId(member, cluster) } = options;
     let group: RaftGroup | undefined = undefined;
     const machine = new ClusterStateMachine((state) => {
@@ -119,6 +124,18 @@ export class RaftGroup {
       group?.controller.changed();
     });
     const electionTimeoutMs = timingOf(options.leaseMs).electionMs;
+    const controlPlane: ControlPlane = {
+      unreachable: (peer) => suspect?.(memberOfRaftId(peer)),
+      accepts: (message) => {
+        if (message.type !== "voteReply" && (message.type !== "vote" || message.transfer)) {
+          return true;
+        }
+        if (group === undefined) return false;
+        const { lastIndex } = group.node.status;
+        const candidateIndex = message.type === "vote" ? message.lastIndex : lastIndex;
+        return group.abstention.mayElect(candidateIndex, lastIndex, clock.now());
+      },
+    };
     const node = await RaftNode.open<Outcome>({
       id,
       clusterName: cluster,
@@ -139,7 +156,7 @@ export class RaftGroup {
       clock: strategyOptions.turns, // safe, as the node serves no reads under a lease
       random,
       defer,
-      ...{ [CONTROL_PLANE]: (peer: string) => suspect?.(memberOfRaftId(peer)) },
+      ...{ [CONTROL_PLANE]: controlPlane },
       // Raft warns about streams for old incarnations and departed members. Both are normal here.
       logger: {
         ...logger,

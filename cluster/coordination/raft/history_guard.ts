@@ -62,6 +62,19 @@ export class HistoryGuard {
       : undefined;
   }
 
+  /** Cause and remedy while restored voters elect no leader, because a peer has later changes. */
+  get abstaining(): string | undefined {
+    const { identity, clock } = this.#options;
+    const own = identity.summary(false);
+    const standoff = own &&
+      identity.group!.abstention.standoff({ ...own, member: identity.member }, clock.now());
+    if (standoff === undefined) return undefined;
+    const { older, newer } = standoff;
+    return `${older}'s directory is older than that of ${newer}, so no leader is elected: start ` +
+      `the other members. If they run or are lost, recover() on ${newer} keeps its later changes, ` +
+      `and stopping ${newer} gives them up; ${RUNBOOK}`;
+  }
+
   /** Takes a peer's hello. @returns Why its claims must be ignored, if they must. */
   observe(hello: Hello): string | undefined {
     this.#dropFormerIncarnation(hello);
@@ -73,16 +86,22 @@ export class HistoryGuard {
   }
 
   #compare({ name, incarnation, cluster: other }: Hello): string | undefined {
-    const { identity, transition } = this.#options;
+    const { identity, transition, clock } = this.#options;
     const { group, member } = identity;
     const own = identity.summary(false);
-    if (group === undefined || other?.id !== group.cluster) return undefined;
+    if (group === undefined || other?.id !== group.cluster) {
+      return void group?.abstention.forget(name);
+    }
     if (other.history !== undefined && group.isReplaying) return "this member replays its log";
     const peer = memberId(name, incarnation);
     const fork = own?.history && other.history && judgeFork(
       { ...own, member, history: own.history },
       { ...other, member: peer, history: other.history },
     );
+    const seen = { ...other, member: peer, fork };
+    if (group.abstention.observe({ ...own!, member }, name, seen, clock.now()).length > 0) {
+      group.node.campaign();
+    }
     // The leader that contradicts this log has a later term. A peer without that term has not heard
     // of it, and still follows the former leader.
     const isSameSide = fork === undefined && other.hasLeader &&
@@ -93,7 +112,9 @@ export class HistoryGuard {
       own!.voters.some(([id]) => !other.voters.some(([voter]) => voter === id)) &&
       (other.history?.version ?? Infinity) < group.state.version && this.#mayCommitGap(other);
     const hasLeader = other.hasLeader && !this.#mayCountFormerProcess(group, other);
-    if (other.history !== undefined) this.#noteHistory(group, own!, peer, fork !== undefined);
+    // A peer whose history was abandoned abstains, unless it already has a leader.
+    const dissents = fork !== undefined && (hasLeader || fork.abandoned !== "other");
+    if (other.history !== undefined) this.#noteHistory(group, own!, peer, dissents);
     const isOutvoted = (this.#dissenters.get(group)?.length ?? 0) >= own!.voters.length / 2;
     const suspended = this.#suspended;
     // A history that has lost its voters to a second restore would still win their elections.

@@ -1,6 +1,7 @@
 // @ts-nocheck: test code
 import { assertEquals, assertMatch } from "@std/assert";
 import { describe, it } from "node:test";
+import { Abstention } from "../core/bootstrap/abstention.ts";
 import { timingOf } from "../core/timing.ts";
 import { HistoryGuard } from "./history_guard.ts";
 
@@ -20,6 +21,7 @@ function guarding(own, isContradicted) {
   const act = (what) => Promise.resolve(void acts.push(what));
   const group = {
     ...{ cluster: own.id, position: own.position, state: own.history, isContradicted },
+    abstention: new Abstention(timingOf(1_000)),
     close: () => act("suspends"),
   };
   const guard = new HistoryGuard({
@@ -100,26 +102,40 @@ describe("a voter that was restored to a history which its cluster has abandoned
 });
 
 describe("a member whose voters were restored a second time", () => {
+  const continued = (voters) => summary(voters, 2_005, { gaps: [[50, 2_000]] });
+  const CONTINUED = continued("abc");
+
+  it("names the choice while they have not continued, and gives in only to their leader", () => {
+    const { guard, see } = guarding(older("abc"), false);
+    assertEquals([guard.abstaining, see(INTACT), see(INTACT, "c")], [undefined, [], []]);
+    assertMatch(guard.abstaining, /^a's directory is older than that of b.* recover\(\) on b/);
+    const leading = { ...INTACT, hasLeader: true };
+    assertEquals([see(leading), see(leading, "c")], [[], ["gives up all"]]);
+  });
+
   it("suspends itself once the rest are no majority, and gives in to their leader", () => {
     const { see } = guarding(older("abc"), false);
-    assertEquals([see(INTACT), see(INTACT), see(INTACT, "d"), see(INTACT, "c", 2)].flat(), []);
-    assertEquals([see(INTACT, "c"), see(INTACT)], [["suspends"], []]);
-    assertEquals(see({ ...INTACT, hasLeader: true }), ["gives up all"]);
+    assertEquals(
+      [see(CONTINUED), see(CONTINUED), see(CONTINUED, "d"), see(CONTINUED, "c", 2)].flat(),
+      [],
+    );
+    assertEquals([see(CONTINUED, "c"), see(CONTINUED)], [["suspends"], []]);
+    assertEquals(see({ ...CONTINUED, hasLeader: true }), ["gives up all"]);
   });
 
   it("counts no voter that has given up its log since", () => {
     const { see } = guarding(older("abc"), false);
-    assertEquals([see(INTACT), see(undefined, "a", 2), see(INTACT, "c")], [[], [], []]);
+    assertEquals([see(CONTINUED), see(undefined, "a", 2), see(CONTINUED, "c")], [[], [], []]);
   });
 
   it("suspends itself for one of two voters", () => {
-    assertEquals(guarding(older("ab"), false).see(summary("ab", 50)), ["suspends"]);
+    assertEquals(guarding(older("ab"), false).see(continued("ab")), ["suspends"]);
   });
 
   it("resumes when one of them is back with its own history", () => {
     const { see } = guarding(older("abc"), false);
-    assertEquals([see(INTACT), see(INTACT, "c")], [[], ["suspends"]]);
-    assertEquals([see({ ...INTACT, history: undefined }), see(older("abc"))], [[], ["reopens"]]);
+    assertEquals([see(CONTINUED), see(CONTINUED, "c")], [[], ["suspends"]]);
+    assertEquals([see({ ...CONTINUED, history: undefined }), see(older("abc"))], [[], ["reopens"]]);
   });
 });
 

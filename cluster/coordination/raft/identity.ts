@@ -124,7 +124,7 @@ export class RaftIdentity {
         hasLeader,
         ...(forkOf(group.cluster) !== undefined && { awaited: awaitedIn(group) }),
         ...(this.#options.stores.durable && group.state.cluster === group.cluster &&
-          { history: historyOf(group.state) }),
+          { history: historyOf(group.state), commitIndex: group.node.status.commitIndex }),
       };
   }
 

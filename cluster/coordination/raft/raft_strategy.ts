@@ -188,7 +188,8 @@ export class RaftStrategy extends SessionStrategy implements Strategy {
       watching: this.protocols.transport("seed-watch"),
       hasQuorum: () => this.hasQuorum,
       quorumExpiresMs: () => this.#quorumExpiresMs,
-      retired: () => this.#guard.waiting ?? this.#historyGuard.waiting,
+      retired: () =>
+        this.#guard.waiting ?? this.#historyGuard.waiting ?? this.#historyGuard.abstaining,
       hint: (addr) => this.#controller.hint(addr),
       denied: (error) => this.sessions.refuse(error),
     });
@@ -290,6 +291,7 @@ export class RaftStrategy extends SessionStrategy implements Strategy {
       this.#loaded.resolve();
       if (this.#closed) return;
       this.#bootstrapDriver.start();
+      this.#identity.group?.abstention.listen(clock.now());
       this.#identity.group?.campaignIfAlone();
     }, signal);
   }

@@ -1,5 +1,5 @@
 // @ts-nocheck: test code
-import { assertEquals } from "@std/assert";
+import { assertEquals, assertMatch } from "@std/assert";
 import { describe, it } from "node:test";
 import { VERSIONS_PER_SECOND } from "../../coordination/core/versions.ts";
 import { range } from "../_harness.ts";
@@ -103,29 +103,97 @@ describe("a restart under a clock that is centuries ahead", () => {
   });
 });
 
+describe("a majority that is restored from before a member took over replicas", () => {
+  const changes = {
+    "ab": (members) => members.get("c").leave(),
+    "abc": (members) => members.get("a").drain("c"),
+  };
+  async function restored(names, stopped) {
+    const cluster = await three();
+    const { world, members, start, write, snapshot, crash } = cluster;
+    await write("a", "open");
+    const snapshots = snapshot();
+    await start("d");
+    await world.advance(10_000);
+    await changes[names](members);
+    await world.advance(15_000);
+    await write("a", "paid");
+    crash(stopped);
+    for (const name of names) snapshots.get(name)();
+    await world.advance(2_000);
+    return cluster;
+  }
+
+  for (const [role, names] of [["voter", "ab"], ["learner", "abc"]]) {
+    for (const order of [names, `d,${names}`, `${names}d`, `d,${[...names]}`]) {
+      it(`gets the writes from that ${role}, in the boot order ${order}`, async () => {
+        const { members, boot, read } = await restored(names, order.replaceAll(",", ""));
+        await boot(order, 4_000);
+        assertEquals(await read("abd"), ["paid", "paid", "paid"]);
+        assertEquals(members.get("a").health.reasons, []);
+      });
+    }
+  }
+
+  it("serves without that member if it is down, which then sets its writes aside", async () => {
+    const { members, boot, read } = await restored("ab", "abd");
+    await boot("ab,d", 4_000);
+    assertEquals(await read("abd"), ["open", "open", "open"]);
+    assertMatch(members.get("a").health.reasons[0], /^d has set aside/);
+  });
+});
+
 describe("two voters that are restored to a history which an earlier restore has abandoned", () => {
-  for (const order of ["ab", "a,b", "c,ab", "ab,c", "c,a,b", "a,c,b"]) {
-    it(`take the third member with them, in the boot order ${order}`, async () => {
-      const { world, members, start, write, boot, read, snapshot, crash } = await three();
-      await write("a", "monday");
-      const monday = snapshot();
-      await members.get("c").close();
-      await start("c");
-      await world.advance(10_000);
-      await write("a", "tuesday");
-      const tuesday = snapshot();
-      crash("abc");
-      for (const restore of monday.values()) restore();
-      await world.advance(3_000);
-      await boot("abc", 0);
-      await write("a", "restored");
-      crash(order.replaceAll(",", ""));
-      for (const name of "ab") tuesday.get(name)();
-      await world.advance(1_000);
+  async function restoredTwice(stopped) {
+    const cluster = await three();
+    const { world, members, start, write, boot, snapshot, crash } = cluster;
+    await write("a", "monday");
+    const monday = snapshot();
+    await members.get("c").close();
+    await start("c");
+    await world.advance(10_000);
+    await write("a", "tuesday");
+    const tuesday = snapshot();
+    crash("abc");
+    for (const restore of monday.values()) restore();
+    await world.advance(3_000);
+    await boot("abc", 0);
+    await write("a", "restored");
+    crash(stopped);
+    for (const name of "ab") tuesday.get(name)();
+    await world.advance(1_000);
+    return cluster;
+  }
+  const CHOICE = /older than that of c, .* recover\(\) on c keeps .* stopping c gives them up/;
+
+  for (const order of ["ab", "a,b", "c,ab", "abc", "c,a,b", "a,c,b"]) {
+    it(`serve only once the third member stops, in the boot order ${order}`, async () => {
+      const { members, boot, read, crash } = await restoredTwice(order.replaceAll(",", ""));
       await boot(order, 4_000);
+      assertEquals(await read("abc"), [..."abc"].map((name) => `${name} is not ready`));
+      crash("c");
+      await boot(",,,,c", 4_000);
       assertEquals(await read("abc"), ["tuesday", "tuesday", "tuesday"]);
-      const reasons = members.get("a").health.reasons.map((reason) => reason.slice(0, 15));
-      assertEquals(reasons, ["c has set aside"]);
+      assertMatch(members.get("a").health.reasons.join("\n"), /^c has set aside.*$/);
+    });
+  }
+
+  it("keep the third member's writes if it runs recover(), which its health offers", async () => {
+    const { world, members, boot, read } = await restoredTwice("ab");
+    await boot("ab", 0);
+    assertMatch(members.get("c").health.reasons.join(), CHOICE);
+    await Promise.all([members.get("c").recover(), world.advance(20_000)]);
+    assertEquals(await read("abc"), ["restored", "restored", "restored"]);
+  });
+
+  for (const order of ["c", "abc"]) {
+    it(`keep what they have accepted without the third member, when ${order} start`, async () => {
+      const { write, boot, read, crash } = await restoredTwice("abc");
+      await boot("ab", 0);
+      await write("a", "wednesday");
+      crash(order.replace("c", ""));
+      await boot(order, 0);
+      assertEquals(await read("abc"), ["wednesday", "wednesday", "wednesday"]);
     });
   }
 });

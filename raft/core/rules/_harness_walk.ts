@@ -43,6 +43,7 @@ export function walk(init: WalkInit): Coverage {
     maxApplyingBytes: random() < 0.5 ? 1 : 1000,
     preVote: random() < 0.8,
     checkQuorum: random() < 0.8,
+    learnersMayCampaign: init.seed % 2 === 1,
   };
   const cluster = new Cluster({
     members: ids,

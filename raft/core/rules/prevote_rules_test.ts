@@ -297,6 +297,31 @@ describe("two pre-candidates at once", () => {
   });
 });
 
+describe("a learner that is asked to campaign", () => {
+  /** Only the learner has received the last command of a leader that has crashed. */
+  function afterCampaign(learnersMayCampaign) {
+    const members = [..."abcl"].map((id) => ({ id, address: id, voter: id !== "l" }));
+    const cluster = new Cluster({ members, options: { learnersMayCampaign } });
+    cluster.elect("a");
+    cluster.filter = ({ to }) => to === "l";
+    cluster.propose("a", "x");
+    cluster.drain();
+    cluster.crash("a");
+    cluster.heal();
+    for (const id of "bc") cluster.step(id, { type: "forgetLeader" });
+    cluster.step("l", { type: "campaign" });
+    cluster.drain();
+    const { role } = cluster.at("l").core.status;
+    cluster.advance(10_000);
+    return [role, cluster.appliedCommands("b"), "bc".includes(cluster.leader.id)];
+  }
+
+  it("hands its log to the voters and steps down, if learnersMayCampaign is set", () => {
+    assertEquals(afterCampaign(true), ["follower", ["x"], true]);
+    assertEquals(afterCampaign(false), ["follower", [], true]);
+  });
+});
+
 describe("quorumGraceMs", () => {
   it("delays the end of a leadership without quorum contact", () => {
     for (const quorumGraceMs of [0, 700]) {

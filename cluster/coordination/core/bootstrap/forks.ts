@@ -29,6 +29,11 @@ export interface Fork {
   /** Whether its history is the one that has forgotten commits. */
   readonly hasForgotten: boolean;
   readonly wins: boolean;
+  /**
+   * The history that has stood still since its voters continued without it, if one has. That restore
+   * gave up its commits, so it must not displace the later ones.
+   */
+  readonly abandoned?: "own" | "other";
 }
 
 /** A follower applies a commit at most this many versions before the controller does. */
@@ -62,7 +67,9 @@ export function judgeFork(own: Side, other: Side): Fork | undefined {
     ? (other.voters.length - own.voters.length || ownFork[1] - otherFork[1]) > 0
     : ownFork !== undefined;
   const prevails = hasForgotten ? blocks(own, ownFork!, other) : blocks(other, otherFork!, own);
-  return { hasForgotten, wins: hasForgotten === prevails };
+  const isAbandoned = prevails && (ownGap === undefined || otherGap === undefined);
+  const abandoned = hasForgotten ? "other" : "own";
+  return { hasForgotten, wins: hasForgotten === prevails, ...(isAbandoned && { abandoned }) };
 }
 
 /** The first gap of one side that hides a version which the other has reached. */

@@ -75,10 +75,23 @@ describe("a fork of a Raft cluster", () => {
   ];
   for (const [name, own, other, hasForgotten, wins] of cases) {
     it(name, () => {
-      assertEquals(judgeFork(own, other), { hasForgotten, wins });
-      assertEquals(judgeFork(other, own), { hasForgotten: !hasForgotten, wins: !wins });
+      // No history in these cases has lost after it continued.
+      const left = (abandoned) => hasForgotten === wins ? { abandoned } : {};
+      const [loser, mirrored] = wins ? ["other", "own"] : ["own", "other"];
+      assertEquals(judgeFork(own, other), { hasForgotten, wins, ...left(loser) });
+      assertEquals(judgeFork(other, own), {
+        ...{ hasForgotten: !hasForgotten, wins: !wins },
+        ...left(mirrored),
+      });
     });
   }
+
+  it("abandons no history that has continued since", () => {
+    const first = side("a", "abc", 1_005, [[10, 1_000]]);
+    const second = side("b", "abc", 2_005, [[50, 2_000]]);
+    assertEquals(judgeFork(first, second), { hasForgotten: true, wins: true });
+    assertEquals(judgeFork(second, first), { hasForgotten: false, wins: false });
+  });
 
   it("is never found between states of one history, also if some gaps are not recorded", () => {
     const steps = fc.array(fc.tuple(fc.integer({ min: 0, max: 500 }), fc.boolean()), {
@@ -135,6 +148,9 @@ describe("a fork of a Raft cluster", () => {
       sessions: pairs(fc.string()),
     });
     assert(readHello(hello(older.history)));
+    const committing = (commitIndex) =>
+      readHello({ ...hello(), cluster: { ...hello().cluster, commitIndex } })?.cluster.commitIndex;
+    assertEquals([7, "7", null, 0.5].map(committing), [7, undefined, undefined, undefined]);
     assertEquals(readHello(hello({ ...older.history, gaps: [[1, "2"]] })), undefined);
     fc.assert(fc.property(history, (history) => {
       const cluster = readHello(hello(history))?.cluster;

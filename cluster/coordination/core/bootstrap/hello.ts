@@ -28,6 +28,8 @@ export interface ClusterSummary {
   readonly awaited?: readonly MemberId[] | null;
   /** With persistence, once it has a state of this cluster. Releases up to 0.7.0 send none. */
   readonly history?: History;
+  /** With persistence. Releases up to 0.8.0 send none. */
+  readonly commitIndex?: number;
 }
 
 /** A member's description of itself to potential peers. */
@@ -141,6 +143,7 @@ function isClusterSummary(value: unknown): boolean {
     isList(it.outgoing ?? [], isPair) &&
     isList(it.awaited ?? [], (member) => typeof member === "string") &&
     (it.history === undefined || isHistory(it.history)) &&
+    (it.commitIndex === undefined || Number.isSafeInteger(it.commitIndex)) &&
     isList(it.position, Number.isSafeInteger) && (it.position as unknown[]).length === 3;
 }
 

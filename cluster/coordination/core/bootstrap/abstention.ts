@@ -1,0 +1,154 @@
+/**
+ * Keeps restored voters from electing a leader without the commits of a member that is running.
+ *
+ * Raft elects no candidate that lacks a commit, unless voters have forgotten it. Abstaining
+ * therefore blocks no election among intact members.
+ *
+ * @module
+ */
+import { type MemberId, nameOf } from "../state.ts";
+import type { Timing } from "../timing.ts";
+import { BOOTSTRAP_TIMES } from "./contract.ts";
+import type { Fork } from "./forks.ts";
+import type { ClusterSummary } from "./hello.ts";
+
+/** A member's Raft log, as its hello describes it. */
+export interface LogSummary
+  extends Pick<ClusterSummary, "voters" | "outgoing" | "position" | "commitIndex"> {
+  readonly member: MemberId;
+}
+
+/** A peer of the same cluster. */
+export interface Peer extends LogSummary, Pick<ClusterSummary, "hasLeader"> {
+  readonly fork: Fork | undefined;
+}
+
+interface Sighting {
+  readonly member: MemberId;
+  readonly atMs: number;
+  readonly hasLeader: boolean;
+  readonly lastIndex: number;
+  /** A leader's log must reach this index. No log of an abandoned history is long enough. */
+  readonly requiredIndex: number;
+  /** Whether it shares this member's history, and lacks some of its commits. */
+  readonly isBehind: boolean;
+  /** Whether its history was abandoned for this member's. */
+  readonly isAbandoned: boolean;
+}
+
+/** The names of two members, of which one abstains because of the other. */
+export interface Standoff {
+  readonly older: string;
+  readonly newer: string;
+}
+
+/** Decides in which elections one member takes part. */
+export class Abstention {
+  readonly #timing: Timing;
+  /** The last hello of each peer, by name, the oldest first. */
+  readonly #sightings = new Map<string, Sighting>();
+  #listensUntilMs = -Infinity;
+  #nextCampaignMs = -Infinity;
+
+  constructor(timing: Timing) {
+    this.#timing = timing;
+  }
+
+  /** Abstains until the members that this log does not know have had the time to send a hello. */
+  listen(nowMs: number): void {
+    this.#listensUntilMs = nowMs + BOOTSTRAP_TIMES.initialDelayMs;
+  }
+
+  /** Ends that wait, since a leader has been elected anyway. */
+  led(): void {
+    this.#listensUntilMs = -Infinity;
+  }
+
+  /** Takes the hello of a peer that has no log of this cluster. */
+  forget(name: string): void {
+    this.#sightings.delete(name);
+  }
+
+  /**
+   * Takes a peer's hello.
+   *
+   * @returns `campaign` if this member is a learner that must hand its log to the voters.
+   */
+  observe(own: LogSummary, name: string, peer: Peer, nowMs: number): readonly "campaign"[] {
+    const sighting = sightingOf(own, peer, nowMs);
+    this.forget(name);
+    this.#sightings.set(name, sighting);
+    this.#expire(nowMs);
+    if (!sighting.isBehind || nowMs < this.#nextCampaignMs || !this.#mustCampaign(own)) return [];
+    this.#nextCampaignMs = nowMs + 2 * this.#timing.electionMs;
+    return ["campaign"];
+  }
+
+  /** Whether this member may help to elect a candidate, which may be itself. Both are last indexes. */
+  mayElect(candidateIndex: number, ownIndex: number, nowMs: number): boolean {
+    if (nowMs < this.#listensUntilMs) return false;
+    this.#expire(nowMs);
+    // A member that has the commits leaves it to Raft to reject the candidate.
+    const index = Math.max(candidateIndex, ownIndex);
+    return this.#sightings.values().every(({ requiredIndex }) => index >= requiredIndex);
+  }
+
+  /** Why there is no leader, if a restore is the cause. Ordinary lag is not, as a majority never lags. */
+  standoff(own: LogSummary, nowMs: number): Standoff | undefined {
+    this.#expire(nowMs);
+    const name = nameOf(own.member);
+    let newer = name;
+    let requiredIndex = own.position[2];
+    for (const [peer, sighting] of this.#sightings) {
+      if (sighting.hasLeader) continue;
+      if (sighting.isAbandoned) return { older: peer, newer: name };
+      if (sighting.requiredIndex <= requiredIndex) continue;
+      [newer, requiredIndex] = [peer, sighting.requiredIndex];
+    }
+    const lacking = this.#count(own.voters, ({ lastIndex }) => lastIndex < requiredIndex);
+    const isMajority = lacking + Number(isVoter(own)) > own.voters.length / 2;
+    return newer !== name && isMajority ? { older: name, newer } : undefined;
+  }
+
+  /** Whether every majority of the voters includes one that has forgotten this learner's commits. */
+  #mustCampaign(own: LogSummary): boolean {
+    return !isVoter(own) && [own.voters, own.outgoing ?? []].some((voters) =>
+      voters.length > 0 &&
+      this.#count(voters, ({ isBehind, hasLeader }) => isBehind && !hasLeader) >= voters.length / 2
+    );
+  }
+
+  #count(voters: LogSummary["voters"], fits: (sighting: Sighting) => boolean): number {
+    return voters.filter(([id]) => {
+      const sighting = this.#sightings.get(nameOf(id));
+      return sighting?.member === id && fits(sighting);
+    }).length;
+  }
+
+  #expire(nowMs: number): void {
+    for (const [name, { atMs }] of this.#sightings) {
+      if (nowMs - atMs < this.#timing.recoveryMs) return;
+      this.forget(name);
+    }
+  }
+}
+
+function sightingOf(own: LogSummary, peer: Peer, atMs: number): Sighting {
+  const { member, hasLeader, fork, position: [, , lastIndex] } = peer;
+  const seen = { member, atMs, hasLeader, lastIndex };
+  if (fork === undefined) {
+    const isBehind = lastIndex < commitsFor(peer, own);
+    return { ...seen, requiredIndex: commitsFor(own, peer), isBehind, isAbandoned: false };
+  }
+  const requiredIndex = fork.abandoned === "own" ? Infinity : 0;
+  return { ...seen, requiredIndex, isBehind: false, isAbandoned: fork.abandoned === "other" };
+}
+
+/** The commits of a peer that a log must have. A log with a later term would not vote for that peer. */
+function commitsFor(log: LogSummary, peer: LogSummary): number {
+  return log.position[1] <= peer.position[1] ? peer.commitIndex ?? 0 : 0;
+}
+
+function isVoter({ member, voters, outgoing = [] }: LogSummary): boolean {
+  return [...voters, ...outgoing].some(([id]) => id === member);
+}
