@@ -86,6 +86,7 @@ import "../cluster/coordination/placement/shares_test.ts";
 import "../cluster/coordination/postgres/ascii_test.ts";
 import "../cluster/coordination/postgres/timeouts_test.ts";
 import "../cluster/coordination/raft/controller_client_test.ts";
+import "../cluster/coordination/raft/election_guard_test.ts";
 import "../cluster/coordination/raft/history_guard_test.ts";
 import "../cluster/coordination/raft/log_checks_test.ts";
 import "../cluster/coordination/raft/log_damage_test.ts";

@@ -10,7 +10,7 @@ import {
 } from "../../advertise/advertise_address.ts";
 import { localAddressTo } from "../../advertise/local_address.ts";
 import type { Clock } from "../../kit/clock.ts";
-import { isLoopback, parseIp, splitHostPort } from "../../kit/pure/ip.ts";
+import { isLoopbackAddr, parseIp, splitHostPort } from "../../kit/pure/ip.ts";
 
 const INTERVAL_MS = 2_000;
 
@@ -86,8 +86,4 @@ export async function redetect(
     ...search,
     route: async (...args) => parseIp(await route(...args))?.text === host ? host : "",
   }).catch(() => advertiseAddress(search));
-}
-
-function isLoopbackAddr(addr: string): boolean {
-  return isLoopback(parseIp(splitHostPort(addr)!.host)!);
 }

@@ -63,6 +63,13 @@ export function isLoopback(ip: Ip): boolean {
   return ip.bytes.every((byte, at) => byte === (at === 15 ? 1 : 0));
 }
 
+/** Whether the host of `host:port` is a loopback address or `localhost`. */
+export function isLoopbackAddr(addr: string): boolean {
+  const host = splitHostPort(addr)?.host ?? "";
+  const ip = parseIp(host);
+  return ip === undefined ? host === "localhost" : isLoopback(ip);
+}
+
 /** `169.254.0.0/16` and `fe80::/10`: valid on one link only. */
 export function isLinkLocal(ip: Ip): boolean {
   const [first = 0, second = 0] = ip.bytes;

@@ -87,6 +87,8 @@ export type RaftInput =
   | { readonly type: "forgetLeader" }
   /** A leader becomes a follower, and leaves the next election to the others. */
   | { readonly type: "stepDown" }
+  /** The election timeout does not expire for this long. It replaces an earlier postponement. */
+  | { readonly type: "postponeElection"; readonly forMs: number }
   /** This `persist` and all earlier ones are durable. */
   | { readonly type: "persisted"; readonly token: number }
   /** The state machine has applied all entries through `index`. */

@@ -132,6 +132,7 @@ export class RaftCore implements RaftCoreContract {
       electionSince: init.now,
       electionAfterMs: 0,
       noCampaignBefore: -Infinity,
+      postponedUntil: -Infinity,
       noVoteBefore: settings.leaseReads ? init.now + settings.electionTimeoutMs : -Infinity,
       votes: new Map(),
       candidacyToken: 0,
@@ -253,6 +254,9 @@ export class RaftCore implements RaftCoreContract {
         break;
       case "stepDown":
         stepDown(s);
+        break;
+      case "postponeElection":
+        s.postponedUntil = input.forMs > 0 ? s.now + input.forMs : -Infinity;
         break;
       case "snapshotReceived":
         this.#receive(input.message);

@@ -20,7 +20,7 @@ export function resetElectionTimer(s: RaftState): void {
 
 /** When the election timer expires. */
 export function electionAt(s: RaftState): number {
-  return Math.max(s.electionSince + s.electionAfterMs, s.noCampaignBefore);
+  return Math.max(s.electionSince + s.electionAfterMs, s.noCampaignBefore, s.postponedUntil);
 }
 
 /** Becomes a follower and ends the previous role's work. Only a higher term clears the vote. */

@@ -59,6 +59,8 @@ export interface RaftState {
   electionAfterMs: number;
   /** The election timer does not expire before this, after `stepDown`. */
   noCampaignBefore: number;
+  /** Nor does it expire before this, after `postponeElection`. */
+  postponedUntil: number;
   /**
    * With lease reads, no vote is granted before this time: a lease may be outstanding, even from
    * before a restart.

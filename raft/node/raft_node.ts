@@ -352,6 +352,14 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
   }
 
   /**
+   * Keeps the election timeout from expiring for this many milliseconds. The node still votes, and
+   * {@link campaign} still works. Each call replaces the last one, so 0 ends a postponement.
+   */
+  postponeElection(forMs: number): void {
+    this.#runtime.driver.feed({ type: "postponeElection", forMs });
+  }
+
+  /**
    * Stops this node without changing the configuration, and closes its stores and transport. If it
    * was the leader, the others wait for their election timeout; see
    * {@link RaftNode.transferLeadership}. Pending calls fail, with outcome `unknown` if they may

@@ -11,7 +11,7 @@ import { CONTROL_PLANE, type ControlPlane } from "../../../raft/driver/control_p
 import type { Transport } from "../../../transport/transport.ts";
 import { encodeCommand } from "../codec.ts";
 import { type Outcome } from "../core/commands.ts";
-import { Abstention } from "../core/bootstrap/abstention.ts";
+import { BOOTSTRAP_TIMES } from "../core/bootstrap/contract.ts";
 import { type Hello, NO_POSITION, type Position } from "../core/bootstrap/hello.ts";
 import type { VoterView } from "../core/bootstrap/kept_votes.ts";
 import { hasFeature } from "../core/features.ts";
@@ -19,6 +19,7 @@ import { type MemberId, memberId, memberOf, nameOf, type State } from "../core/s
 import type { ControllerInfo, StrategyOptions } from "../strategy.ts";
 import type { Controller } from "../controller/controller.ts";
 import type { QueryReplicas } from "../controller/replica_recovery.ts";
+import { ElectionGuard } from "./election_guard.ts";
 import { ClusterStateMachine } from "./state_machine.ts";
 import { type Moved, raftController } from "./raft_controller.ts";
 import { memberOfRaftId, raftId } from "./raft_id.ts";
@@ -71,7 +72,7 @@ export class RaftGroup {
   readonly node: RaftNode<Outcome>;
   readonly controller: Controller;
   readonly checkDisk: DiskCheck;
-  readonly abstention: Abstention;
+  readonly elections: ElectionGuard;
   readonly #machine: ClusterStateMachine;
   readonly #moved: Moved = new Map();
   readonly #complete: () => Promise<void>;
@@ -89,9 +90,8 @@ export class RaftGroup {
     this.node = node;
     this.#storedCommitIndex = node.status.commitIndex;
     this.checkDisk = diskCheck(node, leaseMs);
-    this.abstention = new Abstention(timingOf(leaseMs));
-    if (options.isResumed) this.abstention.listen(strategyOptions.clock.now());
-    node.events.addEventListener("role", ({ detail }) => detail.leader && this.abstention.led());
+    this.elections = new ElectionGuard(node, strategyOptions.clock, timingOf(leaseMs));
+    if (options.isResumed) this.elections.listen(BOOTSTRAP_TIMES.initialDelayMs);
     this.#machine = machine;
     const offsetMs = strategyOptions.wallMs() - strategyOptions.clock.now();
     const steadyMs = (): number => strategyOptions.clock.now() + offsetMs;
@@ -116,7 +116,7 @@ export class RaftGroup {
   /** Starts the Raft node. */
   static async open(options: RaftGroupOptions): Promise<RaftGroup> {
     const { cluster, member, addr, transport, stores, bootstraps, strategyOptions } = options;
-    const { clock, wallMs, random, defer, logger, suspect } = strategyOptions;
+    const { wallMs, random, defer, logger, suspect } = strategyOptions;
     const { snapshotEntries = 1_024, id = raftId(member, cluster) } = options;
     let group: RaftGroup | undefined = undefined;
     const machine = new ClusterStateMachine((state) => {
@@ -126,15 +126,7 @@ export class RaftGroup {
     const electionTimeoutMs = timingOf(options.leaseMs).electionMs;
     const controlPlane: ControlPlane = {
       unreachable: (peer) => suspect?.(memberOfRaftId(peer)),
-      accepts: (message) => {
-        if (message.type !== "voteReply" && (message.type !== "vote" || message.transfer)) {
-          return true;
-        }
-        if (group === undefined) return false;
-        const { lastIndex } = group.node.status;
-        const candidateIndex = message.type === "vote" ? message.lastIndex : lastIndex;
-        return group.abstention.mayElect(candidateIndex, lastIndex, clock.now());
-      },
+      accepts: (message) => group?.elections.accepts(message) ?? !message.type.startsWith("vote"),
     };
     const node = await RaftNode.open<Outcome>({
       id,
@@ -272,10 +264,16 @@ export class RaftGroup {
     }
   }
 
-  /** Spares the only member of a group its election timeout. */
-  campaignIfAlone(): void {
+  /**
+   * Starts the wait for hellos, once the member can respond to them.
+   *
+   * @param expectsPeers Whether others may have joined, should this be a copy of a lone member's log.
+   */
+  start(expectsPeers: boolean): void {
     const { id, config: { voters, addresses } } = this.node.status;
-    if (addresses.length === 1 && voters[0] === id) this.node.campaign();
+    const isAlone = !expectsPeers && addresses.length === 1 && voters[0] === id;
+    this.elections.listen(isAlone ? 0 : BOOTSTRAP_TIMES.initialDelayMs);
+    if (isAlone) this.node.campaign();
   }
 
   /** Starts an election without its timeout, if a member that has exited was the leader. */

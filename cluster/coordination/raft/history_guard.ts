@@ -62,17 +62,20 @@ export class HistoryGuard {
       : undefined;
   }
 
+  /** Whether the member has stopped its Raft node, because its history loses to a peer's. */
+  get isSuspended(): boolean {
+    return this.#suspended !== undefined && this.#suspended.group === this.#options.identity.group;
+  }
+
   /** Cause and remedy while restored voters elect no leader, because a peer has later changes. */
   get abstaining(): string | undefined {
-    const { identity, clock } = this.#options;
+    const { identity } = this.#options;
     const own = identity.summary(false);
-    const standoff = own &&
-      identity.group!.abstention.standoff({ ...own, member: identity.member }, clock.now());
+    const standoff = own && identity.group!.elections.standoff({ ...own, member: identity.member });
     if (standoff === undefined) return undefined;
     const { older, newer } = standoff;
-    return `${older}'s directory is older than that of ${newer}, so no leader is elected: start ` +
-      `the other members. If they run or are lost, recover() on ${newer} keeps its later changes, ` +
-      `and stopping ${newer} gives them up; ${RUNBOOK}`;
+    return `${older}'s directory is older than that of ${newer}, so no leader is elected: ` +
+      remedyFor(newer);
   }
 
   /** Takes a peer's hello. @returns Why its claims must be ignored, if they must. */
@@ -85,12 +88,12 @@ export class HistoryGuard {
     return why;
   }
 
-  #compare({ name, incarnation, cluster: other }: Hello): string | undefined {
-    const { identity, transition, clock } = this.#options;
+  #compare({ name, incarnation, addr, cluster: other }: Hello): string | undefined {
+    const { identity, transition } = this.#options;
     const { group, member } = identity;
     const own = identity.summary(false);
     if (group === undefined || other?.id !== group.cluster) {
-      return void group?.abstention.forget(name);
+      return void group?.elections.forget(name);
     }
     if (other.history !== undefined && group.isReplaying) return "this member replays its log";
     const peer = memberId(name, incarnation);
@@ -98,10 +101,7 @@ export class HistoryGuard {
       { ...own, member, history: own.history },
       { ...other, member: peer, history: other.history },
     );
-    const seen = { ...other, member: peer, fork };
-    if (group.abstention.observe({ ...own!, member }, name, seen, clock.now()).length > 0) {
-      group.node.campaign();
-    }
+    group.elections.observe({ ...own!, member }, { ...other, member: peer, addr, fork });
     // The leader that contradicts this log has a later term. A peer without that term has not heard
     // of it, and still follows the former leader.
     const isSameSide = fork === undefined && other.hasLeader &&
@@ -231,5 +231,10 @@ export class HistoryGuard {
 function causeOf({ peers }: Suspension): string {
   const [peer] = peers.keys();
   return `this member's directory is older than that of ${peer}, so it serves nothing until ` +
-    `the others have a majority: start them, or ${RUNBOOK}`;
+    `the others have a majority: ${remedyFor(peer!)}`;
+}
+
+function remedyFor(newer: string): string {
+  return `start the other members. If they run or are lost, recover() on ${newer} keeps its ` +
+    `changes. To give those up, stop ${newer} and restart the rest; ${RUNBOOK}`;
 }

@@ -1,8 +1,8 @@
 // @ts-nocheck: test code
 import { assertEquals, assertMatch } from "@std/assert";
 import { describe, it } from "node:test";
-import { Abstention } from "../core/bootstrap/abstention.ts";
 import { timingOf } from "../core/timing.ts";
+import { ElectionGuard } from "./election_guard.ts";
 import { HistoryGuard } from "./history_guard.ts";
 
 const summary = (voters, version, { gaps = [], term = 5, hasLeader = false } = {}) => ({
@@ -19,9 +19,11 @@ const older = (voters, more) => summary(voters, 1_005, { gaps: [[10, 1_000]], te
 function guarding(own, isContradicted) {
   const acts = [], clock = { nowMs: 0, now: () => clock.nowMs };
   const act = (what) => Promise.resolve(void acts.push(what));
+  const status = { lastIndex: own.position[2], config: { voters: [] } };
+  const node = { status, events: new EventTarget(), postponeElection() {} };
   const group = {
     ...{ cluster: own.id, position: own.position, state: own.history, isContradicted },
-    abstention: new Abstention(timingOf(1_000)),
+    elections: new ElectionGuard(node, clock, timingOf(1_000)),
     close: () => act("suspends"),
   };
   const guard = new HistoryGuard({

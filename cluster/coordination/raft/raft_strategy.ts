@@ -23,6 +23,7 @@ import { assertOwnAddress } from "../seeds/own_address.ts";
 import type { SeedListOptions } from "../seeds/seed_list.ts";
 import type { ControllerInfo, Strategy, StrategyOptions } from "../strategy.ts";
 import { awaitOriginalDown, dialingAfter, type Whereabouts } from "./original.ts";
+import { isLoopbackAddr } from "../../../kit/pure/ip.ts";
 import { StoppedError } from "../../../kit/stopped_error.ts";
 import { Departure } from "./departure.ts";
 import { RaftIdentity } from "./identity.ts";
@@ -236,9 +237,16 @@ export class RaftStrategy extends SessionStrategy implements Strategy {
   get remembered(): Strategy["remembered"] {
     const { group, state } = this.#identity;
     const voters = group?.voters.map(([id, addr]) => ({ name: nameOf(id), addr })) ?? [];
-    const all = [...voters, ...state.members, ...this.#bootstrapDriver.answering];
+    const all = [
+      ...voters,
+      ...state.members,
+      ...group?.elections.peers ?? [],
+      ...this.#bootstrapDriver.answering,
+    ];
+    const [base, term, index] = group?.position ?? NO_POSITION;
     return {
-      position: group?.position ?? NO_POSITION,
+      // An older copy that has continued has the latest term, but must not be chosen for recover().
+      position: [this.#historyGuard.isSuspended ? 0 : base, term, index],
       members: [...new Map(all.map(({ name, addr }) => [name, { name, addr }])).values()],
     };
   }
@@ -273,6 +281,7 @@ export class RaftStrategy extends SessionStrategy implements Strategy {
         await (signal ? abortable(checked, signal) : checked);
       }
       if (!this.#closed) await this.#identity.load();
+      this.#identity.group?.elections.listen(Infinity);
       const addrs = this.#identity.group?.storedAddrs ?? [];
       if (addrs.length > 0 && addrs[0] !== profile().addr) {
         const { member } = this;
@@ -291,8 +300,8 @@ export class RaftStrategy extends SessionStrategy implements Strategy {
       this.#loaded.resolve();
       if (this.#closed) return;
       this.#bootstrapDriver.start();
-      this.#identity.group?.abstention.listen(clock.now());
-      this.#identity.group?.campaignIfAlone();
+      const { addr } = profile(), { seeds } = this.#options;
+      this.#identity.group?.start(!isLoopbackAddr(addr) || seeds.some((seed) => seed !== addr));
     }, signal);
   }
 

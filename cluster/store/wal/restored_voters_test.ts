@@ -7,8 +7,8 @@ import { runtimeOf, withDisks } from "./_harness.ts";
 
 const KEYS = range(24).map((i) => `key${i}`);
 
-/** Three members. `boot` starts groups of names, such as "b,ad", one after another. */
-async function three() {
+/** A running cluster. `boot` starts groups of names, such as "b,ad", one after another. */
+async function running(first = "abc") {
   const { world, disks, skewsMs, join } = withDisks();
   const members = new Map();
   const start = (names) =>
@@ -35,7 +35,7 @@ async function three() {
     }));
   const snapshot = () => new Map([...disks].map(([name, disk]) => [name, disk.snapshot()]));
   const crash = (names) => [...names].forEach((name) => world.crash(name));
-  await start("abc");
+  await start(first);
   await world.advance(15_000);
   return { world, members, skewsMs, start, write, boot, read, snapshot, crash };
 }
@@ -45,7 +45,7 @@ describe("a restored voter that elects a member which had lagged and never resta
     for (const pattern of ["R,Id", "R,d,I", "d,R,I", "I,R,d"]) {
       const order = pattern.replace("R", restored).replace("I", intact);
       it(`loses to the intact voters, with "${lagging}" lagging and the boot order ${order}`, async () => {
-        const { world, start, write, boot, read, snapshot, crash } = await three();
+        const { world, start, write, boot, read, snapshot, crash } = await running();
         await write("a", "open");
         const restore = snapshot().get(restored);
         world.split([lagging], [intact, restored]);
@@ -72,7 +72,7 @@ describe("a new controller that never restarted", () => {
     );
 
   it("skips no versions while it holds its lease", async () => {
-    const { world, members, write, crash } = await three();
+    const { world, members, write, crash } = await running();
     crash("a");
     await world.advance(10_000);
     await write("b", "paid");
@@ -80,7 +80,7 @@ describe("a new controller that never restarted", () => {
   });
 
   it("ignores a jump of its clock when it skips versions after an outage", async () => {
-    const { world, members, skewsMs } = await three();
+    const { world, members, skewsMs } = await running();
     for (const name of "abc") skewsMs.set(name, 3_600_000);
     world.split(["a"], ["b"], ["c"]);
     await world.advance(40_000);
@@ -92,7 +92,7 @@ describe("a new controller that never restarted", () => {
 
 describe("a restart under a clock that is centuries ahead", () => {
   it("leaves a cluster that serves once the clock is right", async () => {
-    const { skewsMs, write, boot, read, crash } = await three();
+    const { skewsMs, write, boot, read, crash } = await running();
     await write("a", "paid");
     for (const skewMs of [285 * 365 * 86_400_000, 0]) {
       crash("abc");
@@ -109,7 +109,7 @@ describe("a majority that is restored from before a member took over replicas", 
     "abc": (members) => members.get("a").drain("c"),
   };
   async function restored(names, stopped) {
-    const cluster = await three();
+    const cluster = await running();
     const { world, members, start, write, snapshot, crash } = cluster;
     await write("a", "open");
     const snapshots = snapshot();
@@ -143,9 +143,49 @@ describe("a majority that is restored from before a member took over replicas", 
   });
 });
 
+describe("a restored member that was the only voter", () => {
+  async function restored(before, added, names) {
+    const cluster = await running(before);
+    const { world, members, start, write, snapshot, crash } = cluster;
+    await write("a", "open");
+    const snapshots = snapshot();
+    await start(added);
+    await world.advance(15_000);
+    await members.get("a").setting("limit").set(2);
+    await write("a", "paid");
+    crash(names);
+    for (const name of names) snapshots.get(name)();
+    await world.advance(3_000);
+    return cluster;
+  }
+
+  for (const [before, added, names] of [["a", "b", "a"], ["ab", "c", "ab"], ["ab", "", "a"]]) {
+    it(`gets the changes of a running member, if ${before} have grown by "${added}"`, async () => {
+      const { members, boot, read } = await restored(before, added, names);
+      await boot(names, 0);
+      assertEquals([...new Set(await read(before + added))], ["paid"]);
+      assertEquals(members.get("a").setting("limit").value, 2);
+      assertEquals(members.get("a").health.reasons, []);
+    });
+  }
+
+  it("ranks below the intact member for recover(), if it has continued without it", async () => {
+    const { world, members, boot, crash } = await restored("ab", "c", "ab");
+    crash("c");
+    await boot("a", 0);
+    const { strategy } = runtimeOf(members.get("a"));
+    const [base] = strategy.remembered.position;
+    await boot("c", 0);
+    await world.advance(10_000);
+    const { position, members: known } = strategy.remembered;
+    assertEquals([base > 0, position[0], known.some(({ name }) => name === "c")], [true, 0, true]);
+    assertMatch(members.get("a").health.reasons.join(), /recover\(\) on c keeps its changes/);
+  });
+});
+
 describe("two voters that are restored to a history which an earlier restore has abandoned", () => {
   async function restoredTwice(stopped) {
-    const cluster = await three();
+    const cluster = await running();
     const { world, members, start, write, boot, snapshot, crash } = cluster;
     await write("a", "monday");
     const monday = snapshot();
@@ -164,7 +204,7 @@ describe("two voters that are restored to a history which an earlier restore has
     await world.advance(1_000);
     return cluster;
   }
-  const CHOICE = /older than that of c, .* recover\(\) on c keeps .* stopping c gives them up/;
+  const CHOICE = /older than that of c, .* recover\(\) on c keeps .* stop c and restart the rest/;
 
   for (const order of ["ab", "a,b", "c,ab", "abc", "c,a,b", "a,c,b"]) {
     it(`serve only once the third member stops, in the boot order ${order}`, async () => {

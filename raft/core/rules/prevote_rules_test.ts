@@ -254,6 +254,17 @@ describe("stepDown", () => {
   });
 });
 
+describe("postponeElection", () => {
+  it("keeps a sole voter from electing itself, until the last postponement has ended", () => {
+    const cluster = new Cluster({ members: ["a"] });
+    const leadsAfter = (ms) => (cluster.advance(ms), cluster.leader !== undefined);
+    cluster.step("a", { type: "postponeElection", forMs: Infinity });
+    assertEquals(leadsAfter(60_000), false);
+    cluster.step("a", { type: "postponeElection", forMs: 500 });
+    assertEquals([leadsAfter(499), leadsAfter(1)], [false, true]);
+  });
+});
+
 describe("two pre-candidates at once", () => {
   function rolesAfterRace(breaksTies, longer) {
     const cluster = new Cluster({ members: ["a", "b", "c"], options: { breaksTies } });

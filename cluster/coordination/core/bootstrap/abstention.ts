@@ -8,7 +8,6 @@
  */
 import { type MemberId, nameOf } from "../state.ts";
 import type { Timing } from "../timing.ts";
-import { BOOTSTRAP_TIMES } from "./contract.ts";
 import type { Fork } from "./forks.ts";
 import type { ClusterSummary } from "./hello.ts";
 
@@ -20,11 +19,13 @@ export interface LogSummary
 
 /** A peer of the same cluster. */
 export interface Peer extends LogSummary, Pick<ClusterSummary, "hasLeader"> {
+  readonly addr: string;
   readonly fork: Fork | undefined;
 }
 
 interface Sighting {
   readonly member: MemberId;
+  readonly addr: string;
   readonly atMs: number;
   readonly hasLeader: boolean;
   readonly lastIndex: number;
@@ -32,8 +33,8 @@ interface Sighting {
   readonly requiredIndex: number;
   /** Whether it shares this member's history, and lacks some of its commits. */
   readonly isBehind: boolean;
-  /** Whether its history was abandoned for this member's. */
-  readonly isAbandoned: boolean;
+  /** Whether it has another history, which loses to this member's. */
+  readonly loses: boolean;
 }
 
 /** The names of two members, of which one abstains because of the other. */
@@ -54,14 +55,9 @@ export class Abstention {
     this.#timing = timing;
   }
 
-  /** Abstains until the members that this log does not know have had the time to send a hello. */
-  listen(nowMs: number): void {
-    this.#listensUntilMs = nowMs + BOOTSTRAP_TIMES.initialDelayMs;
-  }
-
-  /** Ends that wait, since a leader has been elected anyway. */
-  led(): void {
-    this.#listensUntilMs = -Infinity;
+  /** Abstains until then, so that running members which this log does not know can send a hello. */
+  listen(untilMs: number): void {
+    this.#listensUntilMs = untilMs;
   }
 
   /** Takes the hello of a peer that has no log of this cluster. */
@@ -74,7 +70,10 @@ export class Abstention {
    *
    * @returns `campaign` if this member is a learner that must hand its log to the voters.
    */
-  observe(own: LogSummary, name: string, peer: Peer, nowMs: number): readonly "campaign"[] {
+  observe(own: LogSummary, peer: Peer, nowMs: number): readonly "campaign"[] {
+    // A peer that has just had a leader knows the latest commits, so no other hello is needed.
+    if (peer.hasLeader && peer.fork === undefined) this.listen(nowMs);
+    const name = nameOf(peer.member);
     const sighting = sightingOf(own, peer, nowMs);
     this.forget(name);
     this.#sightings.set(name, sighting);
@@ -84,13 +83,19 @@ export class Abstention {
     return ["campaign"];
   }
 
-  /** Whether this member may help to elect a candidate, which may be itself. Both are last indexes. */
-  mayElect(candidateIndex: number, ownIndex: number, nowMs: number): boolean {
-    if (nowMs < this.#listensUntilMs) return false;
+  /** How long this member helps to elect no log that ends at this index, unless hellos change that. */
+  waitMs(lastIndex: number, nowMs: number): number {
+    let untilMs = Math.max(nowMs, this.#listensUntilMs);
+    for (const { requiredIndex, atMs } of this.#sightings.values()) {
+      if (lastIndex < requiredIndex) untilMs = Math.max(untilMs, atMs + this.#timing.recoveryMs);
+    }
+    return untilMs - nowMs;
+  }
+
+  /** The peers whose hellos still count. */
+  peers(nowMs: number): readonly { readonly name: string; readonly addr: string }[] {
     this.#expire(nowMs);
-    // A member that has the commits leaves it to Raft to reject the candidate.
-    const index = Math.max(candidateIndex, ownIndex);
-    return this.#sightings.values().every(({ requiredIndex }) => index >= requiredIndex);
+    return [...this.#sightings].map(([name, { addr }]) => ({ name, addr }));
   }
 
   /** Why there is no leader, if a restore is the cause. Ordinary lag is not, as a majority never lags. */
@@ -101,7 +106,7 @@ export class Abstention {
     let requiredIndex = own.position[2];
     for (const [peer, sighting] of this.#sightings) {
       if (sighting.hasLeader) continue;
-      if (sighting.isAbandoned) return { older: peer, newer: name };
+      if (sighting.loses) return { older: peer, newer: name };
       if (sighting.requiredIndex <= requiredIndex) continue;
       [newer, requiredIndex] = [peer, sighting.requiredIndex];
     }
@@ -134,14 +139,14 @@ export class Abstention {
 }
 
 function sightingOf(own: LogSummary, peer: Peer, atMs: number): Sighting {
-  const { member, hasLeader, fork, position: [, , lastIndex] } = peer;
-  const seen = { member, atMs, hasLeader, lastIndex };
+  const { member, addr, hasLeader, fork, position: [, , lastIndex] } = peer;
+  const seen = { member, addr, atMs, hasLeader, lastIndex };
   if (fork === undefined) {
     const isBehind = lastIndex < commitsFor(peer, own);
-    return { ...seen, requiredIndex: commitsFor(own, peer), isBehind, isAbandoned: false };
+    return { ...seen, requiredIndex: commitsFor(own, peer), isBehind, loses: false };
   }
   const requiredIndex = fork.abandoned === "own" ? Infinity : 0;
-  return { ...seen, requiredIndex, isBehind: false, isAbandoned: fork.abandoned === "other" };
+  return { ...seen, requiredIndex, isBehind: false, loses: fork.wins };
 }
 
 /** The commits of a peer that a log must have. A log with a later term would not vote for that peer. */

@@ -6,7 +6,12 @@ import { Abstention } from "./abstention.ts";
 
 const ids = (names) => [...names].map((name) => [`${name}~1`, `${name}:1`]);
 const log = (name, lastIndex, { voters = "abc", outgoing, term = 5, ...more } = {}) => ({
-  ...{ member: `${name}~1`, voters: ids(voters), outgoing: outgoing && ids(outgoing) },
+  ...{
+    member: `${name}~1`,
+    addr: `${name}:1`,
+    voters: ids(voters),
+    outgoing: outgoing && ids(outgoing),
+  },
   ...{ position: [0, term, lastIndex], commitIndex: lastIndex, hasLeader: false, ...more },
 });
 
@@ -15,20 +20,22 @@ function member(own) {
   const core = new Abstention(timingOf(1_000));
   return {
     core,
-    see: (peer, nowMs = 0) => core.observe(own, peer.member[0], peer, nowMs),
-    elects: (index, nowMs = 0) => core.mayElect(index, own.position[2], nowMs),
+    see: (peer, nowMs = 0) => core.observe(own, peer, nowMs),
+    elects: (index, nowMs = 0) => core.waitMs(index, nowMs) === 0,
     standoff: (nowMs = 0) => core.standoff(own, nowMs),
   };
 }
 
 describe("a member that has resumed its log", () => {
-  it("takes part in no election for a second, unless it hears of a leader", () => {
-    const { core, elects } = member(log("a", 10));
+  it("elects nobody while it listens, unless a peer of its history has just had a leader", () => {
+    const { core, see, elects } = member(log("a", 10));
     assertEquals(elects(10), true);
-    core.listen(100);
-    assertEquals([elects(99, 1_099), elects(10, 1_100)], [false, true]);
-    core.led();
-    assertEquals(elects(10, 101), true);
+    core.listen(1_100);
+    see(log("b", 10));
+    see(log("c", 10, { hasLeader: true, fork: {} }));
+    assertEquals([core.waitMs(99, 100), elects(10, 1_100)], [1_000, true]);
+    see(log("b", 10, { hasLeader: true }), 200);
+    assertEquals(elects(10, 200), true);
   });
 });
 
@@ -46,6 +53,7 @@ describe("a member that lacks a peer's commits", () => {
     see(log("e", 30), 100);
     see(log("d", 20), 200);
     assertEquals([elects(20, 4_099), elects(20, 4_100), elects(10, 4_100)], [false, true, false]);
+    assertEquals([core.waitMs(10, 4_100), core.peers(4_100)], [100, [{ name: "d", addr: "d:1" }]]);
     core.forget("d");
     assertEquals(elects(10, 4_100), true);
   });
@@ -85,10 +93,10 @@ describe("a member that lacks a peer's commits", () => {
 });
 
 describe("a member that has a peer's commits", () => {
-  it("leaves it to Raft to reject a shorter candidate", () => {
+  it("waits for nobody", () => {
     const { see, elects, standoff } = member(log("a", 20, { commitIndex: 5 }));
     for (const peer of [log("d", 20), log("b", 10), log("c", 10)]) see(peer);
-    assertEquals([elects(10), standoff()], [true, undefined]);
+    assertEquals([elects(20), standoff()], [true, undefined]);
   });
 });
 
@@ -96,7 +104,7 @@ describe("a member whose history was abandoned", () => {
   it("elects nobody, and both sides name the same members", () => {
     const older = member(log("a", 50)), newer = member(log("c", 20));
     older.see(log("c", 20, { fork: { abandoned: "own" } }));
-    newer.see(log("a", 50, { fork: { abandoned: "other" } }));
+    newer.see(log("a", 50, { fork: { wins: true, abandoned: "other" } }));
     assertEquals([older.elects(99), newer.elects(20)], [false, true]);
     for (const { standoff } of [older, newer]) assertEquals(standoff(), { older: "a", newer: "c" });
   });

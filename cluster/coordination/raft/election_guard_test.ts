@@ -1,0 +1,57 @@
+// @ts-nocheck: test code
+import { assertEquals } from "@std/assert";
+import { describe, it } from "node:test";
+import { timingOf } from "../core/timing.ts";
+import { ElectionGuard } from "./election_guard.ts";
+
+/** The guard of "a", whose log ends at 10. A hello counts for 4 s. */
+function guarding(voters) {
+  const node = {
+    status: { id: "a", lastIndex: 10, config: { voters: [...voters] } },
+    events: new EventTarget(),
+    postponeElection: (ms) => node.postponedMs = ms,
+  };
+  const guard = new ElectionGuard(node, { now: () => 0 }, timingOf(1_000));
+  const log = (name, index) => ({
+    ...{ member: `${name}~1`, voters: [["a~1", "a:1"]] },
+    ...{ position: [0, 5, index], commitIndex: index },
+  });
+  const accepted = () =>
+    [
+      { type: "append" },
+      { type: "vote", lastIndex: 5, transfer: true },
+      { type: "vote", lastIndex: 20 },
+      { type: "vote", lastIndex: 19 },
+      { type: "voteReply" },
+    ].map((message) => Number(guard.accepts(message))).join("");
+  return { guard, node, accepted, seeLater: () => guard.observe(log("a", 10), log("d", 20)) };
+}
+
+describe("a Raft node that abstains", () => {
+  it("drops votes and postpones its election while it listens, until it has a leader", () => {
+    const { guard, node, accepted } = guarding("abc");
+    const follow = (leader) =>
+      node.events.dispatchEvent(new CustomEvent("role", { detail: { leader } }));
+    guard.listen(1_000);
+    follow(undefined);
+    assertEquals([accepted(), node.postponedMs], ["11000", 1_000]);
+    follow("b");
+    assertEquals([accepted(), node.postponedMs], ["11111", 0]);
+  });
+
+  it("keeps its election timeout while it lags, and votes again once it has caught up", () => {
+    const { node, accepted, seeLater } = guarding("abc");
+    seeLater();
+    assertEquals([accepted(), node.postponedMs], ["11100", 0]);
+    node.status.lastIndex = 20;
+    assertEquals(accepted(), "11111");
+  });
+
+  it("postpones its election for a peer's commits if it is the only voter", () => {
+    const [sole, learner] = [guarding("a"), guarding("b")];
+    for (const { seeLater } of [sole, learner]) seeLater();
+    assertEquals([sole.node.postponedMs, learner.node.postponedMs], [4_000, 0]);
+    sole.guard.forget("d");
+    assertEquals(sole.node.postponedMs, 0);
+  });
+});
