@@ -4,6 +4,7 @@
  * @module
  */
 import { warnIgnored } from "../../kit/ignored_options.ts";
+import { assertRange } from "../../kit/pure/arguments.ts";
 import { nextTurn } from "../../kit/scheduling/next_turn.ts";
 import type { TypedEventTarget } from "../../kit/typed_event_target.ts";
 import { watch } from "../../kit/watch.ts";
@@ -354,8 +355,11 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
   /**
    * Keeps the election timeout from expiring for this many milliseconds. The node still votes, and
    * {@link campaign} still works. Each call replaces the last one, so 0 ends a postponement.
+   *
+   * @throws {RangeError} When `forMs` is not a number of at least 0.
    */
   postponeElection(forMs: number): void {
+    assertRange("postpone an election", "forMs", forMs, { type: "number", min: 0 });
     this.#runtime.driver.feed({ type: "postponeElection", forMs });
   }
 

@@ -1,5 +1,5 @@
 // @ts-nocheck: test code
-import { assert, assertEquals, assertRejects } from "@std/assert";
+import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { describe, it } from "node:test";
 import { Group, line, type MemberOptions } from "./_harness_nodes.ts";
 import { ReadError } from "../errors.ts";
@@ -138,6 +138,16 @@ describe("RaftNode with lease reads", () => {
       RangeError,
       "a lease outlasts a heartbeat",
     );
+    await group.close();
+  });
+});
+
+describe("postponeElection()", () => {
+  it("refuses what is not a duration", async () => {
+    const { group, leader } = await idleGroup({});
+    for (const forMs of [-1, NaN, "500", undefined]) {
+      assertThrows(() => leader.postponeElection(forMs), RangeError, "'forMs' must be a number");
+    }
     await group.close();
   });
 });

@@ -4,7 +4,7 @@
  * @module
  */
 import type { TLSSocket } from "node:tls";
-import { isLoopback, parseIp, splitHostPort } from "../../kit/pure/ip.ts";
+import { isLoopbackAddr } from "../../kit/pure/ip.ts";
 import { isNodeEnv, remoteAddrOf } from "../http2/http_version.ts";
 import type { Transport } from "../transport.ts";
 
@@ -57,7 +57,7 @@ export class RouteGuard {
    * shows the risk, since the server's settings are not visible from here.
    */
   warnIfOpen(protocol: string, advertiseAddr: string, warn: (message: string) => void): void {
-    if (this.#hasTls || isLocal(advertiseAddr)) this.#unwarned.set(protocol, warn);
+    if (this.#hasTls || isLoopbackAddr(advertiseAddr)) this.#unwarned.set(protocol, warn);
     else warn(OPEN);
   }
 
@@ -80,12 +80,7 @@ function hasVerifiedClient(request: Request, env: unknown): boolean {
 /** A default nginx shows only by `connection: close`, and a default HAProxy by the public host. */
 function isLocalRequest(request: Request, env: unknown): boolean {
   const from = remoteAddrOf(request, env);
-  return (from === "unknown" || isLocal(from)) && !isFromOutside(request) &&
-    request.headers.get("connection") !== "close" && isLocal(request.url.split("/")[2] ?? "");
-}
-
-function isLocal(addr: string): boolean {
-  const host = splitHostPort(addr)?.host ?? "";
-  const ip = parseIp(host);
-  return ip === undefined ? host === "localhost" : isLoopback(ip);
+  return (from === "unknown" || isLoopbackAddr(from)) && !isFromOutside(request) &&
+    request.headers.get("connection") !== "close" &&
+    isLoopbackAddr(request.url.split("/")[2] ?? "");
 }
