@@ -11,7 +11,11 @@ import { SeedList, type SeedListOptions } from "../seeds/seed_list.ts";
 import { SeedWatch } from "../seeds/seed_watch.ts";
 import type { JsonRpc } from "../../../transport/rpc/json/json_rpc.ts";
 import { Bootstrap } from "../core/bootstrap/bootstrap.ts";
-import type { BootstrapInput, LocalStatus } from "../core/bootstrap/contract.ts";
+import {
+  BOOTSTRAP_TIMES,
+  type BootstrapInput,
+  type LocalStatus,
+} from "../core/bootstrap/contract.ts";
 import { belongsTo, type Hello, readHello } from "../core/bootstrap/hello.ts";
 import { hasClosed } from "../core/bootstrap/kept_votes.ts";
 import type { MemberId, MemberRecord } from "../core/state.ts";
@@ -65,6 +69,8 @@ export class BootstrapDriver {
   readonly #aliases = new Map<string, string>();
   #cancel: () => void = () => {};
   readonly #foreign = new Set<string>();
+  /** The probes without a result, the oldest first. */
+  readonly #pending = new Set<{ readonly sentMs: number }>();
   readonly #rejections: Rejections;
   readonly #list: SeedList;
   readonly #watch: SeedWatch;
@@ -133,6 +139,13 @@ export class BootstrapDriver {
   /** The resolved seeds and the results of discovery. */
   get seeds(): readonly string[] {
     return this.#seeds;
+  }
+
+  /** Whether a probe of an earlier round has no result yet, as that of a busy peer. */
+  get hasSlowProbe(): boolean {
+    const [oldest] = this.#pending;
+    return oldest !== undefined &&
+      this.#options.clock.now() - oldest.sentMs >= BOOTSTRAP_TIMES.roundMs;
   }
 
   /** Recent responses. */
@@ -220,7 +233,10 @@ export class BootstrapDriver {
         this.#isSeed(hello.name) ? addrs : addrs.filter((addr) => this.#watch.has(addr)),
       ),
       members: members.map(({ id, addr }) => [id, addr]),
-      downAddrs: members.flatMap(({ session, disk, addr }) => disk && !session ? addr : []),
+      downAddrs: [
+        ...members.flatMap(({ session, disk, addr }) => disk && !session ? addr : []),
+        ...watchedVoters(hello).filter((addr) => !this.#watch.has(addr)),
+      ],
       probesSeeds: live.findIndex(({ name }) => name === hello.name) < MAX_PROBERS,
     };
   }
@@ -255,7 +271,10 @@ export class BootstrapDriver {
         case "ask":
           this.#probed = true;
           for (const addr of effect.addrs) {
-            this.#probe(effect.round, addr).catch(this.#options.fail);
+            const probe = { sentMs: now };
+            this.#pending.add(probe);
+            this.#probe(effect.round, addr).catch(this.#options.fail)
+              .finally(() => this.#pending.delete(probe));
           }
           break;
         case "join":
@@ -293,7 +312,7 @@ export class BootstrapDriver {
           : `it belongs to the cluster '${hello.clusterName}', not to '${clusterName}'`;
         return this.#feed({ type: "failed", round, addr, refused: false, why });
       }
-      const { cluster, processId, name } = this.#options.own();
+      const own = this.#options.own(), { cluster, processId, name } = own;
       this.#answered ||= hello.processId !== processId;
       const why = this.#options.observeHello(hello);
       if (why !== undefined) {
@@ -303,7 +322,8 @@ export class BootstrapDriver {
       else if (hello.addr !== addr) this.#aliases.set(addr, hello.name);
       if (hello.cluster?.hasLeader && hello.cluster.id === cluster?.id) {
         this.#options.hint(addr);
-        if (cluster.hasLeader && !this.#isSeed(name)) this.#watch.add(addr);
+        const isWatched = !this.#isSeed(name) || watchedVoters(own).includes(addr);
+        if (cluster.hasLeader && isWatched) this.#watch.add(addr);
       }
       this.#feed({ type: "answer", round, addr, hello });
     } catch (error) {
@@ -371,4 +391,9 @@ export class BootstrapDriver {
     if (this.#hasWarned) this.#options.logger.warn(WAIT_ENDED);
     this.#hasWarned = false;
   }
+}
+
+/** The addresses of the other voters, with persistence. One that restarts must get a hello at once, as it may be restored. */
+function watchedVoters({ disk, cluster, addr: own }: LocalStatus["hello"]): readonly string[] {
+  return disk ? cluster?.voters.flatMap(([, addr]) => addr === own ? [] : addr) ?? [] : [];
 }

@@ -13,6 +13,7 @@ import {
   type Peer,
   type Standoff,
 } from "../core/bootstrap/abstention.ts";
+import { BOOTSTRAP_TIMES } from "../core/bootstrap/contract.ts";
 import type { Timing } from "../core/timing.ts";
 
 /** Keeps one node out of the elections in which it abstains. */
@@ -20,6 +21,7 @@ export class ElectionGuard {
   readonly #core: Abstention;
   readonly #node: RaftNode<Outcome>;
   readonly #clock: Clock;
+  #cancel: (() => void) | undefined;
 
   constructor(node: RaftNode<Outcome>, clock: Clock, timing: Timing) {
     this.#core = new Abstention(timing);
@@ -41,6 +43,28 @@ export class ElectionGuard {
   listen(forMs: number): void {
     this.#core.listen(this.#clock.now() + forMs);
     this.#postpone();
+  }
+
+  /**
+   * Listens for a second, or for two if a peer is slow to respond. A sole voter then campaigns.
+   *
+   * @param hasSlowProbe Whether this member still waits for such a response.
+   */
+  start(hasSlowProbe: () => boolean): void {
+    const { initialDelayMs, responseTtlMs } = BOOTSTRAP_TIMES;
+    const end = () => {
+      this.listen(0);
+      if (this.#isSoleVoter && this.#waitMs(0) === 0) this.#node.campaign();
+    };
+    this.listen(responseTtlMs);
+    this.#cancel = this.#clock.setTimer(initialDelayMs, () => {
+      if (hasSlowProbe()) this.#cancel = this.#clock.setTimer(responseTtlMs - initialDelayMs, end);
+      else end();
+    });
+  }
+
+  close(): void {
+    this.#cancel?.();
   }
 
   observe(own: LogSummary, peer: Peer): void {
@@ -66,9 +90,12 @@ export class ElectionGuard {
    * since no hello follows when a leader has made up their lag.
    */
   #postpone(): void {
+    this.#node.postponeElection(this.#waitMs(this.#isSoleVoter ? 0 : Infinity));
+  }
+
+  get #isSoleVoter(): boolean {
     const { id, config: { voters } } = this.#node.status;
-    const isSoleVoter = voters.length === 1 && voters[0] === id;
-    this.#node.postponeElection(this.#waitMs(isSoleVoter ? 0 : Infinity));
+    return voters.length === 1 && voters[0] === id;
   }
 
   /** A member that has the commits leaves it to Raft to reject a candidate that lacks them. */

@@ -10,8 +10,17 @@ function guarding(voters) {
     status: { id: "a", lastIndex: 10, config: { voters: [...voters] } },
     events: new EventTarget(),
     postponeElection: (ms) => node.postponedMs = ms,
+    campaign: () => node.campaignedMs = clock.now(),
   };
-  const guard = new ElectionGuard(node, { now: () => 0 }, timingOf(1_000));
+  let nowMs = 0, timer;
+  const clock = {
+    now: () => nowMs,
+    setTimer: (afterMs, fire) => (timer = { afterMs, fire }, () => timer = undefined),
+  };
+  const runTimers = () => {
+    for (let due; (due = timer);) timer = undefined, nowMs += due.afterMs, due.fire();
+  };
+  const guard = new ElectionGuard(node, clock, timingOf(1_000));
   const log = (name, index) => ({
     ...{ member: `${name}~1`, voters: [["a~1", "a:1"]] },
     ...{ position: [0, 5, index], commitIndex: index },
@@ -24,7 +33,13 @@ function guarding(voters) {
       { type: "vote", lastIndex: 19 },
       { type: "voteReply" },
     ].map((message) => Number(guard.accepts(message))).join("");
-  return { guard, node, accepted, seeLater: () => guard.observe(log("a", 10), log("d", 20)) };
+  return {
+    guard,
+    node,
+    accepted,
+    runTimers,
+    seeLater: () => guard.observe(log("a", 10), log("d", 20)),
+  };
 }
 
 describe("a Raft node that abstains", () => {
@@ -38,6 +53,25 @@ describe("a Raft node that abstains", () => {
     follow("b");
     assertEquals([accepted(), node.postponedMs], ["11111", 0]);
   });
+
+  for (
+    const [when, voters, prepare, campaignedMs] of [
+      ["after a second", "a", () => false, 1_000],
+      ["after two if a peer is slow", "a", () => true, 2_000],
+      ["never beside other voters", "abc", () => false, undefined],
+      ["never if it lacks commits", "a", ({ seeLater }) => void seeLater(), undefined],
+      ["never once closed", "a", ({ guard }) => void guard.close(), undefined],
+    ]
+  ) {
+    it(`campaigns at its start ${when}`, () => {
+      const test = guarding(voters);
+      test.guard.start(() => isSlow);
+      const isSlow = prepare(test);
+      assertEquals(test.accepted(), "11000");
+      test.runTimers();
+      assertEquals(test.node.campaignedMs, campaignedMs);
+    });
+  }
 
   it("keeps its election timeout while it lags, and votes again once it has caught up", () => {
     const { node, accepted, seeLater } = guarding("abc");

@@ -269,11 +269,12 @@ export class RaftGroup {
    *
    * @param expectsPeers Whether others may have joined, should this be a copy of a lone member's log.
    */
-  start(expectsPeers: boolean): void {
+  start(expectsPeers: boolean, hasSlowProbe: () => boolean): void {
     const { id, config: { voters, addresses } } = this.node.status;
-    const isAlone = !expectsPeers && addresses.length === 1 && voters[0] === id;
-    this.elections.listen(isAlone ? 0 : BOOTSTRAP_TIMES.initialDelayMs);
-    if (isAlone) this.node.campaign();
+    const isAlone = addresses.length === 1 && voters[0] === id;
+    if (expectsPeers || !isAlone) return this.elections.start(hasSlowProbe);
+    this.elections.listen(0);
+    this.node.campaign();
   }
 
   /** Starts an election without its timeout, if a member that has exited was the leader. */
@@ -326,6 +327,7 @@ export class RaftGroup {
   /** Stops the node and keeps its stored data. */
   async close(): Promise<void> {
     this.#cancelCampaign?.();
+    this.elections.close();
     this.#closing.abort();
     await this.node.close();
   }

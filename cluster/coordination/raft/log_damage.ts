@@ -37,12 +37,13 @@ export function faultOfError(error: unknown): LogFault | undefined {
  */
 export function faultOfEnd(
   { id, lastIndex, config: { voters } }: Pick<RaftNodeStatus, "id" | "lastIndex" | "config">,
-  { index, memberCount, logPath }: StateDump,
+  { index, memberCount, storesIndex, logPath }: StateDump,
 ): LogFault | undefined {
   if (lastIndex >= index) return undefined;
   const electsItself = voters.length === 1 && voters[0] === id;
   return {
     message: `The Raft log in ${logPath} ends at entry ${lastIndex}, but had reached ${index}`,
-    isUsable: lastIndex > 0 && (memberCount === 1 || !electsItself),
+    // A lone member whose log does not know a partition's store would start that empty.
+    isUsable: lastIndex > 0 && (memberCount === 1 ? lastIndex >= storesIndex : !electsItself),
   };
 }

@@ -10,7 +10,11 @@ import { faultOfEnd } from "./log_damage.ts";
 
 describe("a Raft log that ends before state.json", () => {
   const judge = (lastIndex, voters, memberCount) =>
-    faultOfEnd({ id: "a", lastIndex, config: { voters } }, { index: 9, memberCount })?.isUsable;
+    faultOfEnd({ id: "a", lastIndex, config: { voters } }, {
+      index: 9,
+      memberCount,
+      storesIndex: 5,
+    })?.isUsable;
 
   it("is usable unless it is empty, or would elect itself beside other members", () => {
     assertEquals(
@@ -18,6 +22,10 @@ describe("a Raft log that ends before state.json", () => {
       [undefined, false, true, false],
     );
     assertEquals([judge(8, ["a", "b", "c"], 3), judge(8, ["b"], 2)], [true, true]);
+  });
+
+  it("is not usable if a lone member would start without a store that it had", () => {
+    assertEquals([judge(4, ["a"], 1), judge(5, ["a"], 1), judge(4, ["b"], 2)], [false, true, true]);
   });
 
   it("is used under the same identity if the others need its vote", async () => {
@@ -48,11 +56,14 @@ describe("a lone member's damaged Raft log", needs("net", "read", "write", "env"
       const first = await join();
       await first.store("s").set("key", 1);
       await first.close();
+      await (await join()).close();
       const name = (await readdir(`${dir}/log-1`)).find((name) => /^wal-.*\.log$/.test(name));
       const path = `${dir}/log-1/${name}`, intact = await readFile(path);
       await writeFile(path, Uint8Array.from(intact).fill(0xaa, 0, 16));
       await assertRejects(join, Error, path);
       assert(!(await readdir(dir)).includes("aside"));
+      await writeFile(path, Uint8Array.from(intact).fill(0, 900));
+      await assertRejects(join, Error, "ends at entry");
       await writeFile(path, intact);
       await using again = await join();
       assertEquals(await again.store("s").get("key"), 1);

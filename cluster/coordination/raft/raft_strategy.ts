@@ -301,7 +301,8 @@ export class RaftStrategy extends SessionStrategy implements Strategy {
       if (this.#closed) return;
       this.#bootstrapDriver.start();
       const { addr } = profile(), { seeds } = this.#options;
-      this.#identity.group?.start(!isLoopbackAddr(addr) || seeds.some((seed) => seed !== addr));
+      const expectsPeers = !isLoopbackAddr(addr) || seeds.some((seed) => seed !== addr);
+      this.#identity.group?.start(expectsPeers, () => this.#bootstrapDriver.hasSlowProbe);
     }, signal);
   }
 

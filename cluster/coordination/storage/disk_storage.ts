@@ -147,13 +147,18 @@ export class DiskStorage implements MemberStorage {
   async lastDump(): Promise<StateDump | undefined> {
     const { directory } = this.#options;
     const bytes = await readIfPresent(this.#files, `${directory}/${STATE_FILE}`);
-    const { cluster, version, baseVersion, members } = Object(
-      STATE.decode(bytes && decodeChecked(bytes)),
-    ) as State;
+    const state = Object(STATE.decode(bytes && decodeChecked(bytes))) as State;
+    const { cluster, version, baseVersion, members } = state;
     const index = version - baseVersion;
     if (!Number.isSafeInteger(index) || !Array.isArray(members)) return undefined;
     const logPath = `${directory}/${this.#file?.log?.folder}`;
-    return { cluster, index, memberCount: members.length, logPath };
+    return {
+      cluster,
+      index,
+      memberCount: members.length,
+      storesIndex: storesIndexOf(state),
+      logPath,
+    };
   }
 
   reopen(): RaftStores {
@@ -230,4 +235,12 @@ export class DiskStorage implements MemberStorage {
       await this.#files.rename(`${path}/${name}`, `${to}/${name.replace("/", "-")}`);
     }
   }
+}
+
+/** See {@link StateDump.storesIndex}. Each later restart can raise it by the entries of its election, which have no versions. */
+function storesIndexOf({ partitions = [], baseVersion, gaps = [], persistence }: State): number {
+  const created = partitions.reduce((last, one) => Math.max(last, one.storeGeneration ?? 0), 0);
+  if (created === 0 || persistence !== undefined) return 0;
+  const later = gaps.filter(([after]) => after >= created);
+  return created - baseVersion + later.reduce((sum, [after, next]) => sum + next - after - 1, 0);
 }

@@ -23,6 +23,8 @@ export interface StateDump {
   /** The log reached at least this far. */
   readonly index: number;
   readonly memberCount: number;
+  /** The last entry that gave a partition its store, or 0 if there is none or a database has the data. */
+  readonly storesIndex: number;
   /** The log's folder, for messages. */
   readonly logPath: string;
 }

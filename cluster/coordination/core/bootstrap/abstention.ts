@@ -71,6 +71,7 @@ export class Abstention {
    * @returns `campaign` if this member is a learner that must hand its log to the voters.
    */
   observe(own: LogSummary, peer: Peer, nowMs: number): readonly "campaign"[] {
+    if (peer.member === own.member) return [];
     // A peer that has just had a leader knows the latest commits, so no other hello is needed.
     if (peer.hasLeader && peer.fork === undefined) this.listen(nowMs);
     const name = nameOf(peer.member);

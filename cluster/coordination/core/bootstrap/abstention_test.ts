@@ -83,6 +83,12 @@ describe("a member that lacks a peer's commits", () => {
     assertEquals([standoff(), standoff(4_000)], [{ older: "a", newer: "e" }, undefined]);
   });
 
+  it("does not count its own hello as that of a second voter", () => {
+    const { see, standoff } = member(log("a", 10));
+    for (const peer of [log("a", 10), log("d", 20)]) see(peer);
+    assertEquals(standoff(), undefined);
+  });
+
   it("names no peer that has a leader, and does not count itself as a learner", () => {
     const voter = member(log("a", 10)), learner = member(log("e", 10));
     for (const { see } of [voter, learner]) see(log("b", 5));

@@ -24,7 +24,7 @@ export interface LocalStatus {
   readonly memberAddrs: ReadonlySet<string>;
   /** All members of its cluster, with their addresses. */
   readonly members?: ClusterSummary["voters"];
-  /** Addresses of members that are down. They are probed too, since one may have run `recover()`. */
+  /** Addresses of members that may be down. They are probed too, since one may be restored, or have run `recover()`. */
   readonly downAddrs?: readonly string[];
   /** Whether it probes seeds that are not members. Ten members do so for the whole cluster. */
   readonly probesSeeds: boolean;
