@@ -85,6 +85,7 @@ import "../cluster/coordination/placement/plan_test.ts";
 import "../cluster/coordination/placement/shares_test.ts";
 import "../cluster/coordination/postgres/ascii_test.ts";
 import "../cluster/coordination/postgres/timeouts_test.ts";
+import "../cluster/coordination/raft/bootstrap_driver_test.ts";
 import "../cluster/coordination/raft/controller_client_test.ts";
 import "../cluster/coordination/raft/election_guard_test.ts";
 import "../cluster/coordination/raft/history_guard_test.ts";

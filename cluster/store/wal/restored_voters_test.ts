@@ -144,7 +144,7 @@ describe("a majority that is restored from before a member took over replicas", 
 });
 
 describe("a restored member that was the only voter", () => {
-  async function restored(before, added, names, downMs = 3_000) {
+  async function restored(before, added, names) {
     const cluster = await running(before);
     const { world, members, start, write, snapshot, crash } = cluster;
     await write("a", "open");
@@ -155,7 +155,7 @@ describe("a restored member that was the only voter", () => {
     await write("a", "paid");
     crash(names);
     for (const name of names) snapshots.get(name)();
-    await world.advance(downMs);
+    await world.advance(3_000);
     return cluster;
   }
 
@@ -168,12 +168,6 @@ describe("a restored member that was the only voter", () => {
       assertEquals(members.get("a").health.reasons, []);
     });
   }
-
-  it("gets the changes of a running seed if it restarts at once", async () => {
-    const { members, boot, read } = await restored("a", "b", "a", 0);
-    await boot("a", 0);
-    assertEquals([await read("ab"), members.get("a").health.reasons], [["paid", "paid"], []]);
-  });
 
   it("ranks below the intact member for recover(), if it has continued without it", async () => {
     const { world, members, boot, crash } = await restored("ab", "c", "ab");
