@@ -1,4 +1,5 @@
 import type {
+  ClosedProcess,
   MemberIdentity,
   MemberStorage,
   RaftStores,
@@ -15,7 +16,7 @@ export class PersistentStorage implements MemberStorage {
   /** The cause for which its member stopped, until an operator clears it. */
   superseded: string | undefined;
   mayRejoin: boolean = false;
-  closedProcessId: string | undefined;
+  closed: ClosedProcess | undefined;
   #identity: MemberIdentity | undefined;
   #log = new MemoryLogStore();
   #snapshots = new MemorySnapshotStore();
@@ -30,8 +31,8 @@ export class PersistentStorage implements MemberStorage {
     return Promise.resolve();
   }
 
-  markClosed(processId: string): Promise<void> {
-    this.closedProcessId = processId;
+  markClosed(closed: ClosedProcess): Promise<void> {
+    this.closed = closed;
     return Promise.resolve();
   }
 
@@ -61,12 +62,13 @@ export class PersistentStorage implements MemberStorage {
 
   /** Takes a volume snapshot. The returned function restores it, and requires a stopped member. */
   snapshot(): () => void {
-    const identity = this.#identity;
+    const identity = this.#identity, { closed } = this;
     const log = new MemoryLogStore(this.#log);
     const snapshots = new MemorySnapshotStore(this.#snapshots);
     const restoreData = this.data.snapshot();
     return () => {
       [this.#identity, this.#log, this.#snapshots] = [identity, log, snapshots];
+      this.closed = closed;
       restoreData();
     };
   }

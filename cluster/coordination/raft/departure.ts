@@ -12,8 +12,11 @@ import type { MemberStorage } from "../storage/member_storage.ts";
 import type { Strategy } from "../strategy.ts";
 
 /** Options of {@link Departure}. */
-export interface DepartureOptions
-  extends Pick<SessionOptions, "clock" | "controller" | "fail" | "identity" | "logger" | "timing"> {
+export interface DepartureOptions extends
+  Pick<
+    SessionOptions,
+    "clock" | "wallMs" | "controller" | "fail" | "identity" | "logger" | "timing"
+  > {
   readonly sessions: MemberSession;
   readonly stores: MemberStorage;
 }
@@ -39,18 +42,26 @@ export class Departure {
 
   /** Ends this process's session, whose lease must have been dropped. */
   async depart(returns: boolean): Promise<void> {
-    const { clock, logger, sessions: { renewal }, stores } = this.#options;
-    if (this.#strategy.hasQuorum && await this.#request(returns)) return;
+    const { clock, logger, sessions: { renewal }, stores, wallMs } = this.#options;
+    const hasEnded = this.#strategy.hasQuorum && await this.#request(returns);
     if (this.#hasHalted || renewal.lease.session === 0 || stores.markClosed === undefined) return;
-    await within(clock, DEPART_TIMEOUT_MS, stores.markClosed(renewal.processId))
-      .catch((error) => logger.warn("the next start will wait for a lease", { error }));
+    const closed = { processId: renewal.processId, atMs: Math.floor(wallMs()) };
+    await within(clock, DEPART_TIMEOUT_MS, stores.markClosed(closed)).catch((error) => {
+      if (!hasEnded) logger.warn("the next start will wait for a lease", { error });
+    });
+  }
+
+  /** Whether the previous process closed too recently for its directory to be an older copy. */
+  get hasJustClosed(): boolean {
+    const { stores, timing, wallMs } = this.#options;
+    return Math.abs(wallMs() - (stores.closed?.atMs ?? 0)) < timing.stableMs;
   }
 
   /** Ends the session of an earlier process that has closed, if it still has one. */
   endFormerSession(): void {
     const { identity: { member, state }, controller, stores, fail } = this.#options;
     const session = memberOf(state, member)?.session;
-    if (session === undefined || session.processId !== stores.closedProcessId) return;
+    if (session === undefined || session.processId !== stores.closed?.processId) return;
     const { cluster } = state;
     controller.request({ type: "depart", cluster, member, session: session.number, returns: true })
       .catch(fail);

@@ -4,7 +4,7 @@
  * @module
  */
 import type { Clock } from "../../../kit/clock.ts";
-import type { Message } from "../../../raft/core/message.ts";
+import type { Message, VoteMessage } from "../../../raft/core/message.ts";
 import type { RaftNode } from "../../../raft/mod.ts";
 import type { Outcome } from "../core/commands.ts";
 import {
@@ -22,12 +22,18 @@ export class ElectionGuard {
   readonly #node: RaftNode<Outcome>;
   readonly #clock: Clock;
   #cancel: (() => void) | undefined;
+  /** From the start until the first leader. */
+  #isStarting = false;
 
   constructor(node: RaftNode<Outcome>, clock: Clock, timing: Timing) {
     this.#core = new Abstention(timing);
     this.#node = node;
     this.#clock = clock;
-    node.events.addEventListener("role", ({ detail }) => detail.leader && this.listen(0));
+    node.events.addEventListener("role", ({ detail }) => {
+      if (detail.leader === undefined) return;
+      this.#isStarting = false;
+      this.listen(0);
+    });
   }
 
   /** The peers that have sent a hello lately, also those that this log does not know. */
@@ -46,17 +52,20 @@ export class ElectionGuard {
   }
 
   /**
-   * Listens for a second, or for two if a peer is slow to respond. A sole voter then campaigns.
+   * Listens for a second, after which a sole voter campaigns. No other voter can stop that one, so it
+   * takes another second if a peer is slow to respond.
    *
    * @param hasSlowProbe Whether this member still waits for such a response.
    */
   start(hasSlowProbe: () => boolean): void {
     const { initialDelayMs, responseTtlMs } = BOOTSTRAP_TIMES;
+    this.#isStarting = true;
     const end = () => {
       this.listen(0);
-      if (this.#isSoleVoter && this.#waitMs(0) === 0) this.#node.campaign();
+      if (this.#waitMs(0) === 0) this.#node.campaign();
     };
-    this.listen(responseTtlMs);
+    this.listen(this.#isSoleVoter ? responseTtlMs : initialDelayMs);
+    if (!this.#isSoleVoter) return;
     this.#cancel = this.#clock.setTimer(initialDelayMs, () => {
       if (hasSlowProbe()) this.#cancel = this.#clock.setTimer(responseTtlMs - initialDelayMs, end);
       else end();
@@ -82,7 +91,16 @@ export class ElectionGuard {
   accepts(message: Message): boolean {
     const isRequest = message.type === "vote";
     if (isRequest ? message.transfer : message.type !== "voteReply") return true;
-    return this.#waitMs(isRequest ? message.lastIndex : 0) === 0;
+    if (this.#waitMs(isRequest ? message.lastIndex : 0) > 0) return false;
+    if (isRequest && this.#isStarting) this.#repeatCampaign(message);
+    return true;
+  }
+
+  /** A candidate that cannot win may have dropped this node's request while it was still listening. */
+  #repeatCampaign(candidate: VoteMessage): void {
+    const { role, lastTerm, lastIndex } = this.#node.status;
+    const isAhead = (lastTerm - candidate.lastTerm || lastIndex - candidate.lastIndex) > 0;
+    if (role === "preCandidate" && isAhead) this.#node.campaign();
   }
 
   /**

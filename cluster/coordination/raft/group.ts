@@ -54,6 +54,14 @@ export interface RaftGroupOptions {
   readonly queryReplicas: QueryReplicas;
 }
 
+/** What a member knows once it can respond to hellos. */
+export interface GroupStart {
+  readonly hasJustClosed: boolean;
+  /** Whether others may have joined it, even if its log knows none. */
+  readonly expectsPeers: boolean;
+  readonly hasSlowProbe: () => boolean;
+}
+
 /** How long after a bootstrap older peers have to join, before the level rises without them. */
 const JOIN_GRACE_MS = 5_000;
 
@@ -264,17 +272,14 @@ export class RaftGroup {
     }
   }
 
-  /**
-   * Starts the wait for hellos, once the member can respond to them.
-   *
-   * @param expectsPeers Whether others may have joined, should this be a copy of a lone member's log.
-   */
-  start(expectsPeers: boolean, hasSlowProbe: () => boolean): void {
+  /** Waits for hellos if this log may be an older copy. Otherwise it spares the election timeout. */
+  start({ hasJustClosed, expectsPeers, hasSlowProbe }: GroupStart): void {
     const { id, config: { voters, addresses } } = this.node.status;
     const isAlone = addresses.length === 1 && voters[0] === id;
-    if (expectsPeers || !isAlone) return this.elections.start(hasSlowProbe);
+    if (!hasJustClosed && (expectsPeers || !isAlone)) return this.elections.start(hasSlowProbe);
     this.elections.listen(0);
-    this.node.campaign();
+    // Where the others have a leader, they ignore the pre-vote.
+    if (voters.includes(id)) this.node.campaign();
   }
 
   /** Starts an election without its timeout, if a member that has exited was the leader. */

@@ -300,9 +300,12 @@ export class RaftStrategy extends SessionStrategy implements Strategy {
       this.#loaded.resolve();
       if (this.#closed) return;
       this.#bootstrapDriver.start();
-      const { addr } = profile(), { seeds } = this.#options;
-      const expectsPeers = !isLoopbackAddr(addr) || seeds.some((seed) => seed !== addr);
-      this.#identity.group?.start(expectsPeers, () => this.#bootstrapDriver.hasSlowProbe);
+      const { addr } = profile();
+      this.#identity.group?.start({
+        hasJustClosed: this.#departure.hasJustClosed,
+        expectsPeers: !isLoopbackAddr(addr) || this.#options.seeds.some((seed) => seed !== addr),
+        hasSlowProbe: () => this.#bootstrapDriver.hasSlowProbe,
+      });
     }, signal);
   }
 

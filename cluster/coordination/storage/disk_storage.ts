@@ -14,7 +14,13 @@ import { SupersededError } from "../faults.ts";
 import { Aside, namesIn, removeFiles } from "./aside.ts";
 import { decodeChecked, encodeChecked } from "./checked_json.ts";
 import { type MemberFile, MemberFiles } from "./member_file.ts";
-import type { MemberIdentity, MemberStorage, RaftStores, StateDump } from "./member_storage.ts";
+import type {
+  ClosedProcess,
+  MemberIdentity,
+  MemberStorage,
+  RaftStores,
+  StateDump,
+} from "./member_storage.ts";
 
 const STATE_FILE = "state.json";
 /** A member that stops for a successor writes this file. An operator deletes it, or renames it to {@link REJOIN_FILE}. */
@@ -42,7 +48,7 @@ export interface DiskStorageOptions {
 export class DiskStorage implements MemberStorage {
   readonly durable = true;
   mayRejoin: boolean = false;
-  closedProcessId: string | undefined;
+  closed: ClosedProcess | undefined;
   readonly #options: DiskStorageOptions;
   readonly #files: FileSystem;
   readonly #memberFiles: MemberFiles;
@@ -101,8 +107,8 @@ export class DiskStorage implements MemberStorage {
     await writeAtomically(this.#files, this.#options.directory, { name: SUPERSEDED_FILE, bytes });
   }
 
-  async markClosed(processId: string): Promise<void> {
-    const bytes = new TextEncoder().encode(processId);
+  async markClosed({ processId, atMs }: ClosedProcess): Promise<void> {
+    const bytes = new TextEncoder().encode(`${processId} ${atMs}`);
     await writeAtomically(this.#files, this.#options.directory, { name: CLOSED_FILE, bytes });
   }
 
@@ -184,7 +190,8 @@ export class DiskStorage implements MemberStorage {
     if (cause !== undefined) throw new SupersededError(new TextDecoder().decode(cause).trim());
     this.mayRejoin = await readIfPresent(this.#files, `${directory}/${REJOIN_FILE}`) !== undefined;
     const closed = await readIfPresent(this.#files, `${directory}/${CLOSED_FILE}`).catch(() => {});
-    this.closedProcessId = closed ? new TextDecoder().decode(closed) : undefined;
+    const [processId, atMs] = closed ? new TextDecoder().decode(closed).split(" ") : [];
+    this.closed = processId === undefined ? undefined : { processId, atMs: Number(atMs) || 0 };
   }
 
   /** It precedes the new identity, since a file that outlived a crash would retire the member again. */

@@ -41,10 +41,13 @@ describe("a member's directory", () => {
     for (const processId of ["first", "second", "third"]) {
       const storage = new DiskStorage({ directory: "data", name: "b", clusterName: "shop", files });
       await storage.open();
-      found.push(storage.closedProcessId);
-      await storage.markClosed(processId);
+      found.push(storage.closed);
+      await storage.markClosed({ processId, atMs: 7 });
       await storage.close();
     }
-    assertEquals(found, [undefined, "first", "second"]);
+    assertEquals(found, [undefined, { processId: "first", atMs: 7 }, {
+      processId: "second",
+      atMs: 7,
+    }]);
   });
 });

@@ -29,6 +29,13 @@ export interface StateDump {
   readonly logPath: string;
 }
 
+/** A process that has closed. */
+export interface ClosedProcess {
+  readonly processId: string;
+  /** The wall time. Releases up to 0.8.0 record none, which reads as 0. */
+  readonly atMs: number;
+}
+
 /** Stores a member's identity and Raft log. */
 export interface MemberStorage {
   /** Whether it outlives the process. */
@@ -48,10 +55,10 @@ export interface MemberStorage {
   markSuperseded?(cause: string): Promise<void>;
   /** Whether an operator has let the member join its cluster's successor. It ends with the next change of identity. */
   readonly mayRejoin?: boolean;
-  /** Records a process that has dropped its lease, but could not end its session. */
-  markClosed?(processId: string): Promise<void>;
+  /** Records a process that has dropped its lease. It may have been unable to end its session. */
+  markClosed?(closed: ClosedProcess): Promise<void>;
   /** The last process that {@link markClosed} recorded before {@link open}. */
-  readonly closedProcessId?: string | undefined;
+  readonly closed?: ClosedProcess | undefined;
   /** Locks out releases below a protocol level, which would misread the log. */
   requireLevel?(level: number): Promise<void>;
   /**

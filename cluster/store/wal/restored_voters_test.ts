@@ -169,6 +169,19 @@ describe("a restored member that was the only voter", () => {
     });
   }
 
+  it("gets them also if its snapshot was taken after close()", async () => {
+    const { members, write, boot, read, snapshot, crash } = await running("a");
+    await write("a", "open");
+    await members.get("a").close();
+    const restore = snapshot().get("a");
+    await boot("a,b", 1_000);
+    await write("a", "paid");
+    crash("a");
+    restore();
+    await boot("a", 0);
+    assertEquals(await read("ab"), ["paid", "paid"]);
+  });
+
   it("ranks below the intact member for recover(), if it has continued without it", async () => {
     const { world, members, boot, crash } = await restored("ab", "c", "ab");
     crash("c");
