@@ -52,6 +52,18 @@ export const diskBugs: readonly ClusterBug[] = [
     trips: "stays degraded",
   },
   {
+    ...bug(
+      "later-history-stays",
+      "A member never gives in to a majority that was restored again.",
+      [
+        "cluster/coordination/raft/history_guard.ts",
+        'fork !== undefined && (hasLeader || fork.abandoned !== "other");',
+        "false;",
+      ],
+    ),
+    trips: "no recovery",
+  },
+  {
     ...bug("remedy-unnamed", "A cluster that cannot form again never suggests recover().", [
       "cluster/coordination/raft/bootstrap_status.ts",
       "  const slowly = slowAdvice(isEarly, isPod);",

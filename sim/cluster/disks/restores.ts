@@ -3,9 +3,10 @@
  *
  * @module
  */
+import { judgeFork, type Side } from "../../../cluster/coordination/core/bootstrap/forks.ts";
 import { nameOf } from "../../../cluster/coordination/core/state.ts";
 import type { SimDisk } from "../../disk/disk.ts";
-import { type Process, summaryOf } from "../process.ts";
+import { type Process, summaryOf, TIMES } from "../process.ts";
 import { Violation } from "../progress_checks.ts";
 import type { Slot } from "../world.ts";
 import { sometimesDisturbed } from "./disturbances.ts";
@@ -63,7 +64,11 @@ export async function restoreSeveral(site: Site): Promise<void> {
     await boot(site, world.chance(0.6) ? victims : []);
     await restartAgain(site);
   });
-  await site.settle("from several restored directories").catch((error) => {
+  const settle = () => site.settle("from several restored directories");
+  await settle().catch(async (error) => {
+    if (!mustRecover || !await givesUpLaterHistory(site)) throw error;
+    await settle();
+  }).catch((error) => {
     const isAdvised = [...world.living.values()].some(({ cluster }) =>
       cluster.health.reasons.some((reason) => REMEDY.test(reason))
     );
@@ -78,6 +83,34 @@ export async function restoreSeveral(site: Site): Promise<void> {
   site.voters = votersOf(site.checks.all[0]!);
   world.restored(older.state.version);
   clients.restart(undefined);
+}
+
+/**
+ * A majority that is restored to a history which an earlier restore has abandoned must not displace
+ * the later one by itself. An operator then follows health's advice, after which the cluster must
+ * recover.
+ *
+ * @returns Whether that was the case.
+ */
+async function givesUpLaterHistory({ world, pods, older }: Site): Promise<boolean> {
+  const sides = [...world.living.values()].flatMap((process) => {
+    const summary = summaryOf(process), history = summary?.history;
+    return history ? { process, ...summary, history, member: process.strategy!.member } : [];
+  });
+  const abandonedBy = (own: Side) =>
+    sides.filter((other) => judgeFork(own, other)?.abandoned === "other");
+  const later = sides.filter((own) =>
+    abandonedBy(own).length > own.voters.length / 2 &&
+    own.process.cluster.health.reasons.join().includes(`stop ${own.process.name} and restart`)
+  ).map(({ process }) => process.name);
+  if (later.length === 0) return false;
+  world.report(`gives-up the later history of ${later}`);
+  older.mayBeSplit = true;
+  for (const slot of world.slots) await pods.stop(slot, "kill");
+  for (const slot of world.slots) if (!later.includes(slot.name)) pods.start(slot);
+  await world.wait(4 * TIMES.leaseMs);
+  for (const slot of world.slots) pods.start(slot);
+  return true;
 }
 
 /** Most restores take all directories from one backup. */
