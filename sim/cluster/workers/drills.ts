@@ -178,9 +178,20 @@ const DRILLS: Readonly<Record<string, (drill: Drill) => Promise<boolean>>> = {
   },
 };
 
+/** A drain can leave all data on one member, whose crash is then more than a single fault. */
+async function undoDrains(world: ClusterWorld): Promise<void> {
+  for (const process of world.living.values()) {
+    if (process.cluster.self.weight === process.weight) continue;
+    process.drained = undefined;
+    await process.cluster.updateSelf({ weight: process.weight });
+    do await world.wait(250); while (world.unsettled() !== undefined);
+  }
+}
+
 /** Runs a random drill. @returns A violation. */
 export async function runDrill(clients: Clients): Promise<string | undefined> {
   const { world } = clients;
+  await undoDrains(world);
   const drills = Object.entries(DRILLS);
   const [guarantee, run] = drills[world.int(drills.length)]!;
   world.report(`drills: ${guarantee}`);
