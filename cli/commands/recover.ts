@@ -31,9 +31,12 @@ export async function recover(invocation: Invocation): Promise<Outcome> {
   }
   await new Operator(remote, options).executeOrPost("/recover", {});
   if (invocation.has("json")) printJson({ recovered: newest.name, without: missing });
-  else {print([
+  else {
+    print([
       printable(`Recovered on ${newest.name}. The members that run join it by themselves.`),
-    ]);}
+      "One that had continued without it stops as superseded: see the runbook.",
+    ]);
+  }
   return "done";
 }
 
