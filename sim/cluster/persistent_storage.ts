@@ -17,12 +17,15 @@ export class PersistentStorage implements MemberStorage {
   superseded: string | undefined;
   mayRejoin: boolean = false;
   closed: ClosedProcess | undefined;
+  #closedFile: ClosedProcess | undefined;
   #identity: MemberIdentity | undefined;
   #log = new MemoryLogStore();
   #snapshots = new MemorySnapshotStore();
 
   open(): Promise<MemberIdentity | undefined> {
     if (this.superseded !== undefined) return Promise.reject(new SupersededError(this.superseded));
+    this.closed = this.#closedFile;
+    this.#closedFile &&= { ...this.#closedFile, atMs: 0 };
     return Promise.resolve(this.#identity);
   }
 
@@ -32,7 +35,7 @@ export class PersistentStorage implements MemberStorage {
   }
 
   markClosed(closed: ClosedProcess): Promise<void> {
-    this.closed = closed;
+    this.#closedFile = closed;
     return Promise.resolve();
   }
 
@@ -62,13 +65,13 @@ export class PersistentStorage implements MemberStorage {
 
   /** Takes a volume snapshot. The returned function restores it, and requires a stopped member. */
   snapshot(): () => void {
-    const identity = this.#identity, { closed } = this;
+    const identity = this.#identity, closed = this.#closedFile;
     const log = new MemoryLogStore(this.#log);
     const snapshots = new MemorySnapshotStore(this.#snapshots);
     const restoreData = this.data.snapshot();
     return () => {
       [this.#identity, this.#log, this.#snapshots] = [identity, log, snapshots];
-      this.closed = closed;
+      this.#closedFile = closed;
       restoreData();
     };
   }

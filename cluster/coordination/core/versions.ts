@@ -39,3 +39,17 @@ export function skippedVersions(state: State, command: Command, next: number): n
   // Whole seconds keep the random offset that tells apart the histories of two controllers.
   return Math.ceil((minimum - next) / VERSIONS_PER_SECOND) * VERSIONS_PER_SECOND;
 }
+
+/**
+ * The log index of the last command that gave a partition its store, or 0 if there is none or a
+ * database has the data. Each later restart can raise it by the entries of its election, which have
+ * no versions.
+ */
+export function storesIndexOf(
+  { partitions = [], baseVersion, gaps = [], persistence }: State,
+): number {
+  const created = partitions.reduce((last, one) => Math.max(last, one.storeGeneration ?? 0), 0);
+  if (created === 0 || persistence !== undefined) return 0;
+  const later = gaps.filter(([after]) => after >= created);
+  return created - baseVersion + later.reduce((sum, [after, next]) => sum + next - after - 1, 0);
+}

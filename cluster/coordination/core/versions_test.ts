@@ -1,7 +1,7 @@
 // @ts-nocheck: test code
 import { assertEquals } from "@std/assert";
 import { describe, it } from "node:test";
-import { skippedVersions, VERSIONS_PER_SECOND as SECOND } from "./versions.ts";
+import { skippedVersions, storesIndexOf, VERSIONS_PER_SECOND as SECOND } from "./versions.ts";
 
 describe("the versions that a command skips", () => {
   const state = { partitions: [{ version: 100 * SECOND + 5 }, { version: 3 }] };
@@ -25,6 +25,29 @@ describe("the versions that a command skips", () => {
     assertEquals([5, 12].map((past) => skippedVersions(state, { type: "advance", past }, 9)), [
       0,
       3,
+    ]);
+  });
+});
+
+describe("the log index of the last new store", () => {
+  // The log began at version 1,000. Its entries 6 and 21 each skipped 100 versions.
+  const gaps = [[1_005, 1_106], [1_120, 1_221]];
+  const indexOf = (generations, more) =>
+    storesIndexOf({
+      partitions: generations.map((storeGeneration) => ({ storeGeneration })),
+      ...{ baseVersion: 1_200, gaps, ...more },
+    });
+
+  it("does not depend on the versions that were skipped before or after it", () => {
+    const versions = [1_003, 1_005, 1_107, 1_120, 1_230];
+    assertEquals(versions.map((version) => indexOf([1_001, version])), [3, 5, 7, 20, 30]);
+  });
+
+  it("is 0 without a store, or if a database has the data", () => {
+    assertEquals([indexOf([]), indexOf([undefined]), indexOf([1_230], { persistence: {} })], [
+      0,
+      0,
+      0,
     ]);
   });
 });

@@ -23,6 +23,8 @@ export interface DepartureOptions extends
 
 /** No quorum may remain when all members shut down together. */
 const DEPART_TIMEOUT_MS = 2_000;
+/** A restart takes less, whereas a snapshot and its restore take longer. */
+const JUST_CLOSED_MS = 10_000;
 
 /** The end of one member's sessions. */
 export class Departure {
@@ -53,8 +55,8 @@ export class Departure {
 
   /** Whether the previous process closed too recently for its directory to be an older copy. */
   get hasJustClosed(): boolean {
-    const { stores, timing, wallMs } = this.#options;
-    return Math.abs(wallMs() - (stores.closed?.atMs ?? 0)) < timing.stableMs;
+    const { stores, wallMs } = this.#options;
+    return Math.abs(wallMs() - (stores.closed?.atMs ?? 0)) < JUST_CLOSED_MS;
   }
 
   /** Ends the session of an earlier process that has closed, if it still has one. */

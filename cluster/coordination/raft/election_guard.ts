@@ -4,7 +4,7 @@
  * @module
  */
 import type { Clock } from "../../../kit/clock.ts";
-import type { Message, VoteMessage } from "../../../raft/core/message.ts";
+import type { Message } from "../../../raft/core/message.ts";
 import type { RaftNode } from "../../../raft/mod.ts";
 import type { Outcome } from "../core/commands.ts";
 import {
@@ -22,17 +22,13 @@ export class ElectionGuard {
   readonly #node: RaftNode<Outcome>;
   readonly #clock: Clock;
   #cancel: (() => void) | undefined;
-  /** From the start until the first leader. */
-  #isStarting = false;
 
   constructor(node: RaftNode<Outcome>, clock: Clock, timing: Timing) {
     this.#core = new Abstention(timing);
     this.#node = node;
     this.#clock = clock;
     node.events.addEventListener("role", ({ detail }) => {
-      if (detail.leader === undefined) return;
-      this.#isStarting = false;
-      this.listen(0);
+      if (detail.leader !== undefined) this.listen(0);
     });
   }
 
@@ -59,7 +55,6 @@ export class ElectionGuard {
    */
   start(hasSlowProbe: () => boolean): void {
     const { initialDelayMs, responseTtlMs } = BOOTSTRAP_TIMES;
-    this.#isStarting = true;
     const end = () => {
       this.listen(0);
       if (this.#waitMs(0) === 0) this.#node.campaign();
@@ -91,16 +86,7 @@ export class ElectionGuard {
   accepts(message: Message): boolean {
     const isRequest = message.type === "vote";
     if (isRequest ? message.transfer : message.type !== "voteReply") return true;
-    if (this.#waitMs(isRequest ? message.lastIndex : 0) > 0) return false;
-    if (isRequest && this.#isStarting) this.#repeatCampaign(message);
-    return true;
-  }
-
-  /** A candidate that cannot win may have dropped this node's request while it was still listening. */
-  #repeatCampaign(candidate: VoteMessage): void {
-    const { role, lastTerm, lastIndex } = this.#node.status;
-    const isAhead = (lastTerm - candidate.lastTerm || lastIndex - candidate.lastIndex) > 0;
-    if (role === "preCandidate" && isAhead) this.#node.campaign();
+    return this.#waitMs(isRequest ? message.lastIndex : 0) === 0;
   }
 
   /**

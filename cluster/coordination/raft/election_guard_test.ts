@@ -73,21 +73,6 @@ describe("a Raft node that abstains", () => {
     });
   }
 
-  it("repeats its first campaign for a candidate with a shorter log", () => {
-    const repeats = (role, lastTerm, lastIndex, leader) => {
-      const { guard, node } = guarding("abc");
-      Object.assign(node.status, { role, lastTerm: 5 });
-      guard.start(() => false);
-      guard.listen(0);
-      node.events.dispatchEvent(new CustomEvent("role", { detail: { leader } }));
-      guard.accepts({ type: "vote", lastTerm, lastIndex });
-      return node.campaignedMs !== undefined;
-    };
-    const logs = [[5, 9], [4, 20], [5, 10], [6, 9]];
-    assertEquals(logs.map((log) => repeats("preCandidate", ...log)), [true, true, false, false]);
-    assertEquals([repeats("follower", 5, 9), repeats("preCandidate", 5, 9, "b")], [false, false]);
-  });
-
   it("keeps its election timeout while it lags, and votes again once it has caught up", () => {
     const { node, accepted, seeLater } = guarding("abc");
     seeLater();

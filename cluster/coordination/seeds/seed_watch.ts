@@ -1,9 +1,9 @@
 import type { Conn, Transport } from "../../../transport/transport.ts";
 
 /**
- * Keeps an idle stream to each seed that is a member, and with persistence to each voter. A seed that restarts empty bootstraps a
- * cluster after one second unless it is probed. Its old session outlasts that, whereas the stream
- * ends with the process.
+ * Keeps an idle stream to each seed that is a member, and with persistence to each voter. A seed
+ * that restarts empty bootstraps a cluster after one second unless it is probed. Its old session
+ * outlasts that, whereas the stream ends with the process.
  */
 export class SeedWatch {
   readonly #transport: Transport;

@@ -10,6 +10,7 @@ import { nodeFileSystem } from "../../../kit/files/node_file_system.ts";
 import { STATE } from "../codec.ts";
 import { deleteDurable, type Doubt, isProof, type Proof } from "../core/deletion.ts";
 import type { State } from "../core/state.ts";
+import { storesIndexOf } from "../core/versions.ts";
 import { SupersededError } from "../faults.ts";
 import { Aside, namesIn, removeFiles } from "./aside.ts";
 import { decodeChecked, encodeChecked } from "./checked_json.ts";
@@ -90,6 +91,7 @@ export class DiskStorage implements MemberStorage {
       await this.#memberFiles.complete(file);
       this.#format = file.format ?? 1;
       this.#file = file;
+      await this.#clearClosedTime();
       return file;
     } catch (error) {
       await this.close();
@@ -194,6 +196,16 @@ export class DiskStorage implements MemberStorage {
     this.closed = processId === undefined ? undefined : { processId, atMs: Number(atMs) || 0 };
   }
 
+  /** A snapshot of the running member must not look like the directory of one that has just closed. */
+  async #clearClosedTime(): Promise<void> {
+    if (!this.closed?.atMs) return;
+    const { directory } = this.#options;
+    const bytes = new TextEncoder().encode(this.closed.processId);
+    // A full disk has no room for the new file, and must not stop the member here.
+    await writeAtomically(this.#files, directory, { name: CLOSED_FILE, bytes })
+      .catch(() => this.#files.remove(`${directory}/${CLOSED_FILE}`));
+  }
+
   /** It precedes the new identity, since a file that outlived a crash would retire the member again. */
   async #endRejoin(): Promise<void> {
     const { directory } = this.#options;
@@ -242,12 +254,4 @@ export class DiskStorage implements MemberStorage {
       await this.#files.rename(`${path}/${name}`, `${to}/${name.replace("/", "-")}`);
     }
   }
-}
-
-/** See {@link StateDump.storesIndex}. Each later restart can raise it by the entries of its election, which have no versions. */
-function storesIndexOf({ partitions = [], baseVersion, gaps = [], persistence }: State): number {
-  const created = partitions.reduce((last, one) => Math.max(last, one.storeGeneration ?? 0), 0);
-  if (created === 0 || persistence !== undefined) return 0;
-  const later = gaps.filter(([after]) => after >= created);
-  return created - baseVersion + later.reduce((sum, [after, next]) => sum + next - after - 1, 0);
 }

@@ -50,4 +50,27 @@ describe("a member's directory", () => {
       atMs: 7,
     }]);
   });
+
+  for (const [disk, isFull] of [["a disk with room", false], ["a full disk", true]]) {
+    it(`shows the time of a close only to the next process, on ${disk}`, async () => {
+      const real = filesOn(new SimDisk(() => 0.5));
+      const open = async (files) => {
+        const storage = new DiskStorage({ directory: "data", name: "b", clusterName: "s", files });
+        await storage.open();
+        await storage.close();
+        return storage;
+      };
+      const first = await open(real);
+      await first.save({ name: "b", clusterName: "s", incarnation: 1 });
+      await first.markClosed({ processId: "first", atMs: 7 });
+      const full = {
+        ...real,
+        rename: (from, to) =>
+          to.endsWith("/closed") ? Promise.reject(new Error("ENOSPC")) : real.rename(from, to),
+      };
+      assertEquals((await open(isFull ? full : real)).closed, { processId: "first", atMs: 7 });
+      const cleared = isFull ? undefined : { processId: "first", atMs: 0 };
+      assertEquals((await open(real)).closed, cleared);
+    });
+  }
 });

@@ -32,7 +32,7 @@ export interface StateDump {
 /** A process that has closed. */
 export interface ClosedProcess {
   readonly processId: string;
-  /** The wall time. Releases up to 0.8.0 record none, which reads as 0. */
+  /** The wall time, or 0 if a process has opened the storage since, or 0.8.0 or earlier wrote it. */
   readonly atMs: number;
 }
 

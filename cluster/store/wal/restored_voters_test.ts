@@ -182,6 +182,21 @@ describe("a restored member that was the only voter", () => {
     assertEquals(await read("ab"), ["paid", "paid"]);
   });
 
+  it("gets them also if its snapshot was taken while it ran, seconds after a restart", async () => {
+    const { world, members, start, write, boot, read, snapshot, crash } = await running("a");
+    await write("a", "open");
+    await members.get("a").close();
+    await start("a");
+    const restore = snapshot().get("a");
+    await start("b");
+    await world.advance(2_000);
+    await write("a", "paid");
+    crash("a");
+    restore();
+    await boot("a", 0);
+    assertEquals(await read("ab"), ["paid", "paid"]);
+  });
+
   it("ranks below the intact member for recover(), if it has continued without it", async () => {
     const { world, members, boot, crash } = await restored("ab", "c", "ab");
     crash("c");
