@@ -6,23 +6,17 @@
 import { abortable } from "@std/async";
 import { Protocols } from "../../../transport/protocols/protocols.ts";
 import { type Conn, type Transport, UnreachableError } from "../../../transport/transport.ts";
-import { NoResponseError } from "../../../transport/rpc/method.ts";
 import { JsonRpc } from "../../../transport/rpc/json/json_rpc.ts";
 import { MESSAGES } from "../codec.ts";
-import {
-  type ClusterSummary,
-  type Hello,
-  NO_POSITION,
-  readHello,
-} from "../core/bootstrap/hello.ts";
+import { type ClusterSummary, type Hello, NO_POSITION } from "../core/bootstrap/hello.ts";
 import { type VoteOutlook, voteOutlook } from "../core/bootstrap/kept_votes.ts";
-import { type MemberId, memberId, memberOf, nameOf } from "../core/state.ts";
+import { type MemberId, nameOf } from "../core/state.ts";
 import type { Candidate } from "../seeds/candidates.ts";
 import { OtherStrategies } from "../seeds/other_strategies.ts";
 import { assertOwnAddress } from "../seeds/own_address.ts";
 import type { SeedListOptions } from "../seeds/seed_list.ts";
 import type { ControllerInfo, Strategy, StrategyOptions } from "../strategy.ts";
-import { awaitOriginalDown, dialingAfter, type Whereabouts } from "./original.ts";
+import { awaitOriginalDown, dialingAfter } from "./original.ts";
 import { isLoopbackAddr } from "../../../kit/pure/ip.ts";
 import { StoppedError } from "../../../kit/stopped_error.ts";
 import { Departure } from "./departure.ts";
@@ -34,6 +28,7 @@ import { MemberSession } from "../controller/session.ts";
 import type { MemberStorage } from "../storage/member_storage.ts";
 import { GenerationGuard } from "./generation_guard.ts";
 import { HistoryGuard } from "./history_guard.ts";
+import { PeerRequests } from "./peer_requests.ts";
 import { TurnClock } from "../../../kit/scheduling/turn_clock.ts";
 import { SessionStrategy } from "../controller/session_strategy.ts";
 
@@ -64,6 +59,7 @@ export class RaftStrategy extends SessionStrategy implements Strategy {
   readonly #historyGuard: HistoryGuard;
   readonly #controller: RaftControllerClient;
   readonly #departure: Departure;
+  readonly #peerRequests: PeerRequests;
   protected readonly sessions: MemberSession;
   /** Resolves once the persisted identity is loaded, and no other process runs with it. */
   readonly #loaded = Promise.withResolvers<void>();
@@ -88,7 +84,7 @@ export class RaftStrategy extends SessionStrategy implements Strategy {
       transport: rpcTransport,
       clock: turns,
       codec: MESSAGES,
-      handle: (request) => this.#handle(request as PeerRequest),
+      handle: (request) => this.#peerRequests.handle(request as PeerRequest),
       onReset: (addr) => this.#checkController(addr).catch(options.fail),
       faults: options,
     });
@@ -193,6 +189,14 @@ export class RaftStrategy extends SessionStrategy implements Strategy {
         this.#guard.waiting ?? this.#historyGuard.waiting ?? this.#historyGuard.abstaining,
       hint: (addr) => this.#controller.hint(addr),
       denied: (error) => this.sessions.refuse(error),
+    });
+    this.#peerRequests = new PeerRequests({
+      ...shared,
+      renewal,
+      guard: this.#guard,
+      bootstrapDriver: this.#bootstrapDriver,
+      hasQuorum: () => this.hasQuorum,
+      isLoaded: () => this.#isLoaded,
     });
   }
 
@@ -388,44 +392,5 @@ export class RaftStrategy extends SessionStrategy implements Strategy {
     await this.sessions.renewal.renewOnce(this.#identity.group!);
     this.sessions.renewal.renew();
     this.#bootstrapDriver.wake(); // peers are waiting for this bootstrap
-  }
-
-  #whereabouts(member: MemberId): Whereabouts {
-    const { session, addr } = memberOf(this.#identity.state, member) ?? {};
-    return {
-      isSelf: this.#isLoaded && member === this.member,
-      liveAt: this.hasQuorum && session !== undefined ? addr : undefined,
-    };
-  }
-
-  async #handle(request: PeerRequest): Promise<unknown> {
-    const { group, state } = this.#identity;
-    if (request.type === "member") return await this.#options.handleRequest(request.request);
-    if (request.type === "who") {
-      return request.member === undefined
-        ? this.sessions.renewal.processId
-        : this.#whereabouts(request.member);
-    }
-    if (request.type === "superseded") {
-      const hello = request.cluster === group?.cluster ? readHello(request.hello) : undefined;
-      if (hello !== undefined) this.#guard.observe(hello, true);
-      return null;
-    }
-    if (request.type !== "hello") {
-      // A member from before a re-bootstrap keeps its incarnation and data. A hello makes it
-      // rejoin.
-      if ("cluster" in request && request.cluster !== group?.cluster) {
-        return { type: "notController" };
-      }
-      return await group?.controller.handle(request) ?? { type: "notController" };
-    }
-    const { name, incarnation, cluster } = request.hello;
-    const own = this.#bootstrapDriver.handleHello(request.hello);
-    if (own === undefined) throw new NoResponseError("another cluster");
-    const isOurs = this.hasQuorum && cluster?.id === group?.cluster;
-    const isRequesterMember = memberOf(state, memberId(name, incarnation)) !== undefined;
-    // Followers may not have applied a recent join.
-    const isSure = isOurs && (isRequesterMember || group?.controller.active === true);
-    return { type: "hello", hello: { ...own, ...(isSure && { isRequesterMember }) } };
   }
 }
