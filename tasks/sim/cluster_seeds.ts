@@ -11,6 +11,7 @@ export const REGRESSION_SEEDS: Readonly<Record<string, readonly number[]>> = {
   clocks: [990022, 929387299],
   deploys: [3, 59, 5000151, 5000243, 5000251, 204630507, 741526394],
   disks: [
+    910524,
     5000090,
     5000273,
     5000317,

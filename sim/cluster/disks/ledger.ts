@@ -25,6 +25,11 @@ export class Ledger {
     for (const write of this.#acknowledged()) write.isExcused ||= isAffected(write.key);
   }
 
+  /** Excuses the writes that were acknowledged after a time. */
+  excuseSince(sinceMs: number): void {
+    for (const write of this.#acknowledged()) write.isExcused ||= write.acknowledgedMs > sinceMs;
+  }
+
   /** Forgets each write that a restore has destroyed, unless one that may have replaced it is stored. */
   forgetAllBut(stored: ReadonlySet<string>): void {
     const remains = this.#acknowledged().map((write) =>

@@ -41,6 +41,16 @@ describe("the ledger of the scenario disks", () => {
     assertMatch(restored("<0>", "<1>", "<2>").violation, /<2> to k .* no member's files/);
   });
 
+  it("excuses only the writes that were acknowledged after a time", () => {
+    const excusedSince = (sinceMs) => {
+      const ledger = overwritten();
+      ledger.excuseSince(sinceMs);
+      return audit(ledger, "<1>", "<2>");
+    };
+    assertEquals(excusedSince(2), { setAside: 1 });
+    assertMatch(excusedSince(3).violation, /<2> to k is lost/);
+  });
+
   it("requires an excused write to be in a file, once", () => {
     const ledger = overwritten();
     ledger.excuse((key) => key === "k");

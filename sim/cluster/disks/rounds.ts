@@ -51,11 +51,14 @@ async function play(site: Site): Promise<void> {
   const drill = pick([LONE_DRILLS, PAIR_DRILLS][world.slots.length - 1] ?? DRILLS, world.random);
   world.report(`drill-${drill.name} with ${site.machines.coordination}()`);
   world.count(`with-${site.machines.coordination}`);
+  const startedMs = world.time.nowMs;
   await drill(site);
   await site.settle(`from ${drill.name}`);
   if (world.excused && !wasExcused) {
     if (!older.mayForgetCommits) throw new Violation("the cluster has split or forgotten a commit");
     world.report("forgets a commit, as the older directory formed a majority with lagging voters");
+    // A forgotten commit may have taken a replica out of sync. All had the writes before the drill.
+    clients.ledger.excuseSince(startedMs);
   }
   older.healed();
   pods.acceptedErrors.clear();
