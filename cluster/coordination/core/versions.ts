@@ -10,6 +10,8 @@ import type { State } from "./state.ts";
 const VERSION_EPOCH_MS = 1_577_836_800_000;
 /** More than a cluster commits commands, or a partition issues tokens. */
 export const VERSIONS_PER_SECOND = 2 ** 20;
+/** The state keeps this many of the latest gaps. */
+export const MAX_GAPS = 32;
 
 /** The state version from which a cluster continues if it is bootstrapped or restored at a wall time. */
 export function versionAt(wallMs: number): number {
@@ -43,13 +45,14 @@ export function skippedVersions(state: State, command: Command, next: number): n
 /**
  * The log index of the last command that gave a partition its store, or 0 if there is none or a
  * database has the data. Each later restart can raise it by the entries of its election, which have
- * no versions.
+ * no versions. If gaps may have been dropped since, it is the index before the oldest that is left.
  */
 export function storesIndexOf(
   { partitions = [], baseVersion, gaps = [], persistence }: State,
 ): number {
   const created = partitions.reduce((last, one) => Math.max(last, one.storeGeneration ?? 0), 0);
   if (created === 0 || persistence !== undefined) return 0;
-  const later = gaps.filter(([after]) => after >= created);
-  return created - baseVersion + later.reduce((sum, [after, next]) => sum + next - after - 1, 0);
+  const version = gaps.length < MAX_GAPS ? created : Math.max(created, gaps[0]![0]);
+  const later = gaps.filter(([after]) => after >= version);
+  return version - baseVersion + later.reduce((sum, [after, next]) => sum + next - after - 1, 0);
 }

@@ -43,6 +43,15 @@ describe("the log index of the last new store", () => {
     assertEquals(versions.map((version) => indexOf([1_001, version])), [3, 5, 7, 20, 30]);
   });
 
+  it("is never too low after more restarts than the state keeps gaps", () => {
+    const afterRestarts = (count) => {
+      // Each restart adds an entry that skips 100 versions, the first at index 11.
+      const all = Array.from({ length: count }, (_, i) => [1_010 + 101 * i, 1_111 + 101 * i]);
+      return indexOf([1_003], { baseVersion: 1_000 + 100 * count, gaps: all.slice(-32) });
+    };
+    assertEquals([31, 32, 33, 40].map(afterRestarts), [3, 10, 11, 18]);
+  });
+
   it("is 0 without a store, or if a database has the data", () => {
     assertEquals([indexOf([]), indexOf([undefined]), indexOf([1_230], { persistence: {} })], [
       0,

@@ -30,15 +30,13 @@ import { NO_STATE, type PartitionRecord, type State } from "../state.ts";
 import { levelOf, permits, supports } from "../levels.ts";
 import { beginStores, configureStore } from "./stores.ts";
 import { beginPersistence, markPersisted } from "./persistence.ts";
-import { skippedVersions } from "../versions.ts";
+import { MAX_GAPS, skippedVersions } from "../versions.ts";
 
 /** The state after a command, and the command's outcome. */
 export interface Reduced {
   readonly state: State;
   readonly outcome: Outcome;
 }
-
-const MAX_GAPS = 32;
 
 /** Applies a command. @param index Its log index, which must increase. */
 export function reduce(state: State, command: Command, index: number): Reduced {
