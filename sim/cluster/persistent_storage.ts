@@ -1,5 +1,4 @@
 import type {
-  ClosedProcess,
   MemberIdentity,
   MemberStorage,
   RaftStores,
@@ -16,16 +15,16 @@ export class PersistentStorage implements MemberStorage {
   /** The cause for which its member stopped, until an operator clears it. */
   superseded: string | undefined;
   mayRejoin: boolean = false;
-  closed: ClosedProcess | undefined;
-  #closedFile: ClosedProcess | undefined;
+  closedProcessId: string | undefined;
+  closedAtMs: number | undefined;
+  #closedAtFile: number | undefined;
   #identity: MemberIdentity | undefined;
   #log = new MemoryLogStore();
   #snapshots = new MemorySnapshotStore();
 
   open(): Promise<MemberIdentity | undefined> {
     if (this.superseded !== undefined) return Promise.reject(new SupersededError(this.superseded));
-    this.closed = this.#closedFile;
-    this.#closedFile &&= { ...this.#closedFile, atMs: 0 };
+    [this.closedAtMs, this.#closedAtFile] = [this.#closedAtFile, undefined];
     return Promise.resolve(this.#identity);
   }
 
@@ -34,8 +33,13 @@ export class PersistentStorage implements MemberStorage {
     return Promise.resolve();
   }
 
-  markClosed(closed: ClosedProcess): Promise<void> {
-    this.#closedFile = closed;
+  markClosed(processId: string): Promise<void> {
+    this.closedProcessId = processId;
+    return Promise.resolve();
+  }
+
+  markClosedAt(wallMs: number): Promise<void> {
+    this.#closedAtFile = wallMs;
     return Promise.resolve();
   }
 
@@ -65,13 +69,13 @@ export class PersistentStorage implements MemberStorage {
 
   /** Takes a volume snapshot. The returned function restores it, and requires a stopped member. */
   snapshot(): () => void {
-    const identity = this.#identity, closed = this.#closedFile;
+    const identity = this.#identity, closed = [this.closedProcessId, this.#closedAtFile] as const;
     const log = new MemoryLogStore(this.#log);
     const snapshots = new MemorySnapshotStore(this.#snapshots);
     const restoreData = this.data.snapshot();
     return () => {
       [this.#identity, this.#log, this.#snapshots] = [identity, log, snapshots];
-      this.#closedFile = closed;
+      [this.closedProcessId, this.#closedAtFile] = closed;
       restoreData();
     };
   }

@@ -47,8 +47,12 @@ export class Departure {
     const { clock, logger, sessions: { renewal }, stores, wallMs } = this.#options;
     const hasEnded = this.#strategy.hasQuorum && await this.#request(returns);
     if (this.#hasHalted || renewal.lease.session === 0 || stores.markClosed === undefined) return;
-    const closed = { processId: renewal.processId, atMs: Math.floor(wallMs()) };
-    await within(clock, DEPART_TIMEOUT_MS, stores.markClosed(closed)).catch((error) => {
+    const mark = async (): Promise<void> => {
+      if (!hasEnded) await stores.markClosed!(renewal.processId);
+      // Without the time, the next start only listens for a second.
+      await stores.markClosedAt?.(wallMs()).catch(() => {});
+    };
+    await within(clock, DEPART_TIMEOUT_MS, mark()).catch((error) => {
       if (!hasEnded) logger.warn("the next start will wait for a lease", { error });
     });
   }
@@ -56,14 +60,14 @@ export class Departure {
   /** Whether the previous process closed too recently for its directory to be an older copy. */
   get hasJustClosed(): boolean {
     const { stores, wallMs } = this.#options;
-    return Math.abs(wallMs() - (stores.closed?.atMs ?? 0)) < JUST_CLOSED_MS;
+    return Math.abs(wallMs() - (stores.closedAtMs ?? 0)) < JUST_CLOSED_MS;
   }
 
   /** Ends the session of an earlier process that has closed, if it still has one. */
   endFormerSession(): void {
     const { identity: { member, state }, controller, stores, fail } = this.#options;
     const session = memberOf(state, member)?.session;
-    if (session === undefined || session.processId !== stores.closed?.processId) return;
+    if (session === undefined || session.processId !== stores.closedProcessId) return;
     const { cluster } = state;
     controller.request({ type: "depart", cluster, member, session: session.number, returns: true })
       .catch(fail);

@@ -15,20 +15,15 @@ import { SupersededError } from "../faults.ts";
 import { Aside, namesIn, removeFiles } from "./aside.ts";
 import { decodeChecked, encodeChecked } from "./checked_json.ts";
 import { type MemberFile, MemberFiles } from "./member_file.ts";
-import type {
-  ClosedProcess,
-  MemberIdentity,
-  MemberStorage,
-  RaftStores,
-  StateDump,
-} from "./member_storage.ts";
+import type { MemberIdentity, MemberStorage, RaftStores, StateDump } from "./member_storage.ts";
 
 const STATE_FILE = "state.json";
 /** A member that stops for a successor writes this file. An operator deletes it, or renames it to {@link REJOIN_FILE}. */
 const SUPERSEDED_FILE = "superseded";
 const REJOIN_FILE = "rejoin";
-/** It only shortens the next start, so it may be lost, stale or damaged. */
+/** These two only shorten the next start, so they may be lost, stale or damaged. */
 const CLOSED_FILE = "closed";
+const CLOSED_AT_FILE = "closed-at";
 const UNKNOWN_LOG: Doubt = { doubt: "member.json does not say that this Raft log was replaced" };
 
 /** Options of {@link DiskStorage}. */
@@ -49,7 +44,8 @@ export interface DiskStorageOptions {
 export class DiskStorage implements MemberStorage {
   readonly durable = true;
   mayRejoin: boolean = false;
-  closed: ClosedProcess | undefined;
+  closedProcessId: string | undefined;
+  closedAtMs: number | undefined;
   readonly #options: DiskStorageOptions;
   readonly #files: FileSystem;
   readonly #memberFiles: MemberFiles;
@@ -91,7 +87,7 @@ export class DiskStorage implements MemberStorage {
       await this.#memberFiles.complete(file);
       this.#format = file.format ?? 1;
       this.#file = file;
-      await this.#clearClosedTime();
+      await this.#takeClosedAt();
       return file;
     } catch (error) {
       await this.close();
@@ -104,14 +100,16 @@ export class DiskStorage implements MemberStorage {
     await this.#write({ ...identity, ...(log !== undefined && { log }) });
   }
 
-  async markSuperseded(cause: string): Promise<void> {
-    const bytes = new TextEncoder().encode(`${cause}\n`);
-    await writeAtomically(this.#files, this.#options.directory, { name: SUPERSEDED_FILE, bytes });
+  markSuperseded(cause: string): Promise<void> {
+    return this.#writeText(SUPERSEDED_FILE, `${cause}\n`);
   }
 
-  async markClosed({ processId, atMs }: ClosedProcess): Promise<void> {
-    const bytes = new TextEncoder().encode(`${processId} ${atMs}`);
-    await writeAtomically(this.#files, this.#options.directory, { name: CLOSED_FILE, bytes });
+  markClosed(processId: string): Promise<void> {
+    return this.#writeText(CLOSED_FILE, processId);
+  }
+
+  markClosedAt(wallMs: number): Promise<void> {
+    return this.#writeText(CLOSED_AT_FILE, `${Math.floor(wallMs)}`);
   }
 
   async requireLevel(level: number): Promise<void> {
@@ -187,23 +185,30 @@ export class DiskStorage implements MemberStorage {
   }
 
   async #readMarkers(): Promise<void> {
-    const { directory } = this.#options;
-    const cause = await readIfPresent(this.#files, `${directory}/${SUPERSEDED_FILE}`);
-    if (cause !== undefined) throw new SupersededError(new TextDecoder().decode(cause).trim());
-    this.mayRejoin = await readIfPresent(this.#files, `${directory}/${REJOIN_FILE}`) !== undefined;
-    const closed = await readIfPresent(this.#files, `${directory}/${CLOSED_FILE}`).catch(() => {});
-    const [processId, atMs] = closed ? new TextDecoder().decode(closed).split(" ") : [];
-    this.closed = processId === undefined ? undefined : { processId, atMs: Number(atMs) || 0 };
+    const cause = await this.#readText(SUPERSEDED_FILE);
+    if (cause !== undefined) throw new SupersededError(cause.trim());
+    this.mayRejoin = await this.#readText(REJOIN_FILE) !== undefined;
+    this.closedProcessId = await this.#readText(CLOSED_FILE).catch(() => undefined);
   }
 
   /** A snapshot of the running member must not look like the directory of one that has just closed. */
-  async #clearClosedTime(): Promise<void> {
-    if (!this.closed?.atMs) return;
+  async #takeClosedAt(): Promise<void> {
     const { directory } = this.#options;
-    const bytes = new TextEncoder().encode(this.closed.processId);
-    // A full disk has no room for the new file, and must not stop the member here.
-    await writeAtomically(this.#files, directory, { name: CLOSED_FILE, bytes })
-      .catch(() => this.#files.remove(`${directory}/${CLOSED_FILE}`));
+    const text = await this.#readText(CLOSED_AT_FILE).catch(() => undefined);
+    if (text === undefined) return;
+    await this.#files.remove(`${directory}/${CLOSED_AT_FILE}`);
+    await this.#files.syncDirectory(directory);
+    this.closedAtMs = Number(text) || undefined;
+  }
+
+  async #readText(name: string): Promise<string | undefined> {
+    const bytes = await readIfPresent(this.#files, `${this.#options.directory}/${name}`);
+    return bytes && new TextDecoder().decode(bytes);
+  }
+
+  #writeText(name: string, text: string): Promise<void> {
+    const bytes = new TextEncoder().encode(text);
+    return writeAtomically(this.#files, this.#options.directory, { name, bytes });
   }
 
   /** It precedes the new identity, since a file that outlived a crash would retire the member again. */

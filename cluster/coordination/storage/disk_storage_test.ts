@@ -1,6 +1,7 @@
 // @ts-nocheck: test code
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { describe, it } from "node:test";
+import { readIfPresent } from "../../../kit/files/file_system.ts";
 import { filesOn } from "../../../raft/wal/_harness_files.ts";
 import { SimDisk } from "../../../sim/disk/disk.ts";
 import { ClusterError } from "../errors.ts";
@@ -41,36 +42,27 @@ describe("a member's directory", () => {
     for (const processId of ["first", "second", "third"]) {
       const storage = new DiskStorage({ directory: "data", name: "b", clusterName: "shop", files });
       await storage.open();
-      found.push(storage.closed);
-      await storage.markClosed({ processId, atMs: 7 });
+      found.push(storage.closedProcessId);
+      await storage.markClosed(processId);
+      await storage.markClosedAt(7);
       await storage.close();
     }
-    assertEquals(found, [undefined, { processId: "first", atMs: 7 }, {
-      processId: "second",
-      atMs: 7,
-    }]);
+    assertEquals(found, [undefined, "first", "second"]);
+    // After a rollback, 0.8.0 takes the whole file for the id.
+    assertEquals(new TextDecoder().decode(await readIfPresent(files, "data/closed")), "third");
   });
 
-  for (const [disk, isFull] of [["a disk with room", false], ["a full disk", true]]) {
-    it(`shows the time of a close only to the next process, on ${disk}`, async () => {
-      const real = filesOn(new SimDisk(() => 0.5));
-      const open = async (files) => {
-        const storage = new DiskStorage({ directory: "data", name: "b", clusterName: "s", files });
-        await storage.open();
-        await storage.close();
-        return storage;
-      };
-      const first = await open(real);
-      await first.save({ name: "b", clusterName: "s", incarnation: 1 });
-      await first.markClosed({ processId: "first", atMs: 7 });
-      const full = {
-        ...real,
-        rename: (from, to) =>
-          to.endsWith("/closed") ? Promise.reject(new Error("ENOSPC")) : real.rename(from, to),
-      };
-      assertEquals((await open(isFull ? full : real)).closed, { processId: "first", atMs: 7 });
-      const cleared = isFull ? undefined : { processId: "first", atMs: 0 };
-      assertEquals((await open(real)).closed, cleared);
-    });
-  }
+  it("shows the time of a close only to the next process", async () => {
+    const files = filesOn(new SimDisk(() => 0.5));
+    const open = async () => {
+      const storage = new DiskStorage({ directory: "data", name: "b", clusterName: "shop", files });
+      await storage.open();
+      await storage.close();
+      return storage;
+    };
+    const first = await open();
+    await first.save({ name: "b", clusterName: "shop", incarnation: 1 });
+    await first.markClosedAt(7.5);
+    assertEquals([(await open()).closedAtMs, (await open()).closedAtMs], [7, undefined]);
+  });
 });

@@ -29,13 +29,6 @@ export interface StateDump {
   readonly logPath: string;
 }
 
-/** A process that has closed. */
-export interface ClosedProcess {
-  readonly processId: string;
-  /** The wall time, or 0 if a process has opened the storage since, or 0.8.0 or earlier wrote it. */
-  readonly atMs: number;
-}
-
 /** Stores a member's identity and Raft log. */
 export interface MemberStorage {
   /** Whether it outlives the process. */
@@ -55,10 +48,14 @@ export interface MemberStorage {
   markSuperseded?(cause: string): Promise<void>;
   /** Whether an operator has let the member join its cluster's successor. It ends with the next change of identity. */
   readonly mayRejoin?: boolean;
-  /** Records a process that has dropped its lease. It may have been unable to end its session. */
-  markClosed?(closed: ClosedProcess): Promise<void>;
+  /** Records a process that has dropped its lease, but could not end its session. */
+  markClosed?(processId: string): Promise<void>;
   /** The last process that {@link markClosed} recorded before {@link open}. */
-  readonly closed?: ClosedProcess | undefined;
+  readonly closedProcessId?: string | undefined;
+  /** Records the wall time of a close. The next {@link open} removes it. */
+  markClosedAt?(wallMs: number): Promise<void>;
+  /** The time that {@link open} has found, if the previous process recorded one. */
+  readonly closedAtMs?: number | undefined;
   /** Locks out releases below a protocol level, which would misread the log. */
   requireLevel?(level: number): Promise<void>;
   /**
