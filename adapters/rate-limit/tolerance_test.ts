@@ -410,13 +410,16 @@ describe("a tolerance with the libraries", needs("net", "env", "read"), () => {
     const limiter = rateLimit({ windowMs: 600_000, limit: 40, store, keyGenerator: () => "ada" });
     await using server = await serve(express().use(limiter, (_req, res) => res.end()));
     await using member = await joining;
-    let count = 0;
-    for (const _ of range(60)) {
+    let [count, wasLocal] = [0, false];
+    for (const i of range(100)) {
       const response = await fetch(server.url);
       await response.text();
       count += response.ok;
+      if (!response.ok) wasLocal ||= await stored(member) <= i;
     }
-    assertEquals(count, 40);
-    assert(await stored(member) < 60, "no request was counted locally");
+    // Even a lone member may pass more than the limit, since a batch's response lacks the requests
+    // that the leader counted while it was in flight.
+    assert(count >= 40 && count <= 60, `${count} requests passed`);
+    assert(wasLocal, "no request was counted locally");
   });
 });
