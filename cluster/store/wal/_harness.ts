@@ -10,7 +10,8 @@ import { RaftStrategy } from "../../coordination/raft/mod.ts";
 
 /**
  * Members in virtual time, each name with a simulated disk. `errors` collects errors in the log, and
- * lost partitions. `skewsMs` moves the wall clock by which a member coordinates.
+ * lost partitions. `skewsMs` moves the wall clock by which a member coordinates. `end` rejects the
+ * calls that are still pending, such as a killed member's join, which would keep time running for ever.
  */
 export function withDisks(options: Partial<ClusterOptions> = {}): {
   world: MemoryCoordination;
@@ -18,6 +19,7 @@ export function withDisks(options: Partial<ClusterOptions> = {}): {
   errors: string[];
   skewsMs: Map<string, number>;
   join: (name: string, more?: Partial<ClusterOptions>) => Promise<Cluster>;
+  end: () => void;
 } {
   const world = inMemory("memory", backendOf(memory())!);
   const random = new Streams(1).named("disks");
@@ -25,6 +27,13 @@ export function withDisks(options: Partial<ClusterOptions> = {}): {
   const errors: string[] = [];
   const skewsMs = new Map<string, number>();
   const backend = backendOf(world)!;
+  const pending = new Set<(error: Error) => void>();
+  const untilEnd = <T>(call: Promise<T>) =>
+    new Promise<T>((resolve, reject) => {
+      pending.add(reject);
+      call.then(resolve, reject).finally(() => pending.delete(reject));
+    });
+  const end = () => pending.forEach((reject) => reject(new Error("The test has ended")));
   const onDisks = coordination("raft", {
     durable: true,
     load: () =>
@@ -36,10 +45,14 @@ export function withDisks(options: Partial<ClusterOptions> = {}): {
           stores: disks.get(context.name)!,
         })
       ),
-    simulatedHost: (name) => ({
-      ...backend.simulatedHost!(name),
-      openDisk: disks.get(name!)!.data.opener(random),
-    }),
+    simulatedHost: (name) => {
+      const host = backend.simulatedHost!(name);
+      return {
+        ...host,
+        openDisk: disks.get(name!)!.data.opener(random),
+        during: (call) => host.during(untilEnd(call)),
+      };
+    },
   });
   const silent = () => {};
   const logger = {
@@ -55,7 +68,7 @@ export function withDisks(options: Partial<ClusterOptions> = {}): {
     cluster.addEventListener("partitionLost", () => errors.push("partitionLost"));
     return cluster;
   };
-  return { world, disks, errors, skewsMs, join };
+  return { world, disks, errors, skewsMs, join, end };
 }
 
 /**

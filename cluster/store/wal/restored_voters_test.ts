@@ -1,15 +1,21 @@
 // @ts-nocheck: test code
 import { assertEquals, assertMatch } from "@std/assert";
-import { describe, it } from "node:test";
+import { describe, it as test } from "node:test";
 import { VERSIONS_PER_SECOND } from "../../coordination/core/versions.ts";
 import { range } from "../_harness.ts";
 import { runtimeOf, withDisks } from "./_harness.ts";
 
 const KEYS = range(24).map((i) => `key${i}`);
+const ends = [];
+
+function it(name, body) {
+  test(name, () => body().finally(() => ends.splice(0).forEach((end) => end())));
+}
 
 /** A running cluster. `boot` starts groups of names, such as "b,ad", one after another. */
 async function running(first = "abc") {
-  const { world, disks, skewsMs, join } = withDisks();
+  const { world, disks, skewsMs, join, end } = withDisks();
+  ends.push(end);
   const members = new Map();
   const start = (names) =>
     Promise.all([...names].map(async (name) => {
