@@ -1,4 +1,5 @@
 // @ts-nocheck: test code
+import { abortable } from "@std/async";
 import { Streams } from "../../../kit/pure/prng.ts";
 import { PersistentStorage } from "../../../sim/cluster/persistent_storage.ts";
 import { backendOf, coordination } from "../../coordination/coordination.ts";
@@ -11,7 +12,7 @@ import { RaftStrategy } from "../../coordination/raft/mod.ts";
 /**
  * Members in virtual time, each name with a simulated disk. `errors` collects errors in the log, and
  * lost partitions. `skewsMs` moves the wall clock by which a member coordinates. `end` rejects the
- * calls that are still pending, such as a killed member's join, which would keep time running for ever.
+ * calls that are still pending, such as the join of a member that waits, which would keep time running for ever.
  */
 export function withDisks(options: Partial<ClusterOptions> = {}): {
   world: MemoryCoordination;
@@ -27,13 +28,7 @@ export function withDisks(options: Partial<ClusterOptions> = {}): {
   const errors: string[] = [];
   const skewsMs = new Map<string, number>();
   const backend = backendOf(world)!;
-  const pending = new Set<(error: Error) => void>();
-  const untilEnd = <T>(call: Promise<T>) =>
-    new Promise<T>((resolve, reject) => {
-      pending.add(reject);
-      call.then(resolve, reject).finally(() => pending.delete(reject));
-    });
-  const end = () => pending.forEach((reject) => reject(new Error("The test has ended")));
+  const ended = new AbortController();
   const onDisks = coordination("raft", {
     durable: true,
     load: () =>
@@ -50,7 +45,7 @@ export function withDisks(options: Partial<ClusterOptions> = {}): {
       return {
         ...host,
         openDisk: disks.get(name!)!.data.opener(random),
-        during: (call) => host.during(untilEnd(call)),
+        during: (call) => host.during(abortable(call, ended.signal)),
       };
     },
   });
@@ -68,7 +63,7 @@ export function withDisks(options: Partial<ClusterOptions> = {}): {
     cluster.addEventListener("partitionLost", () => errors.push("partitionLost"));
     return cluster;
   };
-  return { world, disks, errors, skewsMs, join, end };
+  return { world, disks, errors, skewsMs, join, end: () => ended.abort() };
 }
 
 /**
