@@ -16,15 +16,12 @@ export class PersistentStorage implements MemberStorage {
   superseded: string | undefined;
   mayRejoin: boolean = false;
   closedProcessId: string | undefined;
-  closedAtMs: number | undefined;
-  #closedAtFile: number | undefined;
   #identity: MemberIdentity | undefined;
   #log = new MemoryLogStore();
   #snapshots = new MemorySnapshotStore();
 
   open(): Promise<MemberIdentity | undefined> {
     if (this.superseded !== undefined) return Promise.reject(new SupersededError(this.superseded));
-    [this.closedAtMs, this.#closedAtFile] = [this.#closedAtFile, undefined];
     return Promise.resolve(this.#identity);
   }
 
@@ -35,11 +32,6 @@ export class PersistentStorage implements MemberStorage {
 
   markClosed(processId: string): Promise<void> {
     this.closedProcessId = processId;
-    return Promise.resolve();
-  }
-
-  markClosedAt(wallMs: number): Promise<void> {
-    this.#closedAtFile = wallMs;
     return Promise.resolve();
   }
 
@@ -69,13 +61,13 @@ export class PersistentStorage implements MemberStorage {
 
   /** Takes a volume snapshot. The returned function restores it, and requires a stopped member. */
   snapshot(): () => void {
-    const identity = this.#identity, closed = [this.closedProcessId, this.#closedAtFile] as const;
+    const identity = this.#identity, closed = this.closedProcessId;
     const log = new MemoryLogStore(this.#log);
     const snapshots = new MemorySnapshotStore(this.#snapshots);
     const restoreData = this.data.snapshot();
     return () => {
       [this.#identity, this.#log, this.#snapshots] = [identity, log, snapshots];
-      [this.closedProcessId, this.#closedAtFile] = closed;
+      this.closedProcessId = closed;
       restoreData();
     };
   }

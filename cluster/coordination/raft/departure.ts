@@ -12,19 +12,14 @@ import type { MemberStorage } from "../storage/member_storage.ts";
 import type { Strategy } from "../strategy.ts";
 
 /** Options of {@link Departure}. */
-export interface DepartureOptions extends
-  Pick<
-    SessionOptions,
-    "clock" | "wallMs" | "controller" | "fail" | "identity" | "logger" | "timing"
-  > {
+export interface DepartureOptions
+  extends Pick<SessionOptions, "clock" | "controller" | "fail" | "identity" | "logger" | "timing"> {
   readonly sessions: MemberSession;
   readonly stores: MemberStorage;
 }
 
 /** No quorum may remain when all members shut down together. */
 const DEPART_TIMEOUT_MS = 2_000;
-/** A restart takes less, whereas a snapshot and its restore take longer. */
-const JUST_CLOSED_MS = 10_000;
 
 /** The end of one member's sessions. */
 export class Departure {
@@ -44,23 +39,11 @@ export class Departure {
 
   /** Ends this process's session, whose lease must have been dropped. */
   async depart(returns: boolean): Promise<void> {
-    const { clock, logger, sessions: { renewal }, stores, wallMs } = this.#options;
-    const hasEnded = this.#strategy.hasQuorum && await this.#request(returns);
+    const { clock, logger, sessions: { renewal }, stores } = this.#options;
+    if (this.#strategy.hasQuorum && await this.#request(returns)) return;
     if (this.#hasHalted || renewal.lease.session === 0 || stores.markClosed === undefined) return;
-    const mark = async (): Promise<void> => {
-      if (!hasEnded) await stores.markClosed!(renewal.processId);
-      // Without the time, the next start only listens for a second.
-      await stores.markClosedAt?.(wallMs()).catch(() => {});
-    };
-    await within(clock, DEPART_TIMEOUT_MS, mark()).catch((error) => {
-      if (!hasEnded) logger.warn("the next start will wait for a lease", { error });
-    });
-  }
-
-  /** Whether the previous process closed too recently for its directory to be an older copy. */
-  get hasJustClosed(): boolean {
-    const { stores, wallMs } = this.#options;
-    return Math.abs(wallMs() - (stores.closedAtMs ?? 0)) < JUST_CLOSED_MS;
+    await within(clock, DEPART_TIMEOUT_MS, stores.markClosed(renewal.processId))
+      .catch((error) => logger.warn("the next start will wait for a lease", { error }));
   }
 
   /** Ends the session of an earlier process that has closed, if it still has one. */

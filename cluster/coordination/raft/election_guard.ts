@@ -49,7 +49,8 @@ export class ElectionGuard {
 
   /**
    * Listens for a second, after which a sole voter campaigns. No other voter can stop that one, so it
-   * takes another second if a peer is slow to respond.
+   * takes another second if a peer is slow to respond. No restart is exempt: a restored machine has
+   * the files and the clock of one that has just closed, and does not know who has joined since.
    *
    * @param hasSlowProbe Whether this member still waits for such a response.
    */

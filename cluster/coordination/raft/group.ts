@@ -54,14 +54,6 @@ export interface RaftGroupOptions {
   readonly queryReplicas: QueryReplicas;
 }
 
-/** What a member knows once it can respond to hellos. */
-export interface GroupStart {
-  readonly hasJustClosed: boolean;
-  /** Whether others may have joined it, even if its log knows none. */
-  readonly expectsPeers: boolean;
-  readonly hasSlowProbe: () => boolean;
-}
-
 /** How long after a bootstrap older peers have to join, before the level rises without them. */
 const JOIN_GRACE_MS = 5_000;
 
@@ -270,16 +262,6 @@ export class RaftGroup {
         this.#moved.set(id, { from: known, to: addr });
       }
     }
-  }
-
-  /** Waits for hellos if this log may be an older copy. Otherwise it spares the election timeout. */
-  start({ hasJustClosed, expectsPeers, hasSlowProbe }: GroupStart): void {
-    const { id, config: { voters, addresses } } = this.node.status;
-    const isAlone = addresses.length === 1 && voters[0] === id;
-    if (!hasJustClosed && (expectsPeers || !isAlone)) return this.elections.start(hasSlowProbe);
-    this.elections.listen(0);
-    // Where the others have a leader, they ignore the pre-vote.
-    if (voters.includes(id)) this.node.campaign();
   }
 
   /** Starts an election without its timeout, if a member that has exited was the leader. */

@@ -17,7 +17,6 @@ import { assertOwnAddress } from "../seeds/own_address.ts";
 import type { SeedListOptions } from "../seeds/seed_list.ts";
 import type { ControllerInfo, Strategy, StrategyOptions } from "../strategy.ts";
 import { awaitOriginalDown, dialingAfter } from "./original.ts";
-import { isLoopbackAddr } from "../../../kit/pure/ip.ts";
 import { StoppedError } from "../../../kit/stopped_error.ts";
 import { Departure } from "./departure.ts";
 import { RaftIdentity } from "./identity.ts";
@@ -304,12 +303,7 @@ export class RaftStrategy extends SessionStrategy implements Strategy {
       this.#loaded.resolve();
       if (this.#closed) return;
       this.#bootstrapDriver.start();
-      const { addr } = profile();
-      this.#identity.group?.start({
-        hasJustClosed: this.#departure.hasJustClosed,
-        expectsPeers: !isLoopbackAddr(addr) || this.#options.seeds.some((seed) => seed !== addr),
-        hasSlowProbe: () => this.#bootstrapDriver.hasSlowProbe,
-      });
+      this.#identity.group?.elections.start(() => this.#bootstrapDriver.hasSlowProbe);
     }, signal);
   }
 

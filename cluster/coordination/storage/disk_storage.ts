@@ -21,9 +21,8 @@ const STATE_FILE = "state.json";
 /** A member that stops for a successor writes this file. An operator deletes it, or renames it to {@link REJOIN_FILE}. */
 const SUPERSEDED_FILE = "superseded";
 const REJOIN_FILE = "rejoin";
-/** These two only shorten the next start, so they may be lost, stale or damaged. */
+/** It only shortens the next start, so it may be lost, stale or damaged. */
 const CLOSED_FILE = "closed";
-const CLOSED_AT_FILE = "closed-at";
 const UNKNOWN_LOG: Doubt = { doubt: "member.json does not say that this Raft log was replaced" };
 
 /** Options of {@link DiskStorage}. */
@@ -45,7 +44,6 @@ export class DiskStorage implements MemberStorage {
   readonly durable = true;
   mayRejoin: boolean = false;
   closedProcessId: string | undefined;
-  closedAtMs: number | undefined;
   readonly #options: DiskStorageOptions;
   readonly #files: FileSystem;
   readonly #memberFiles: MemberFiles;
@@ -87,7 +85,6 @@ export class DiskStorage implements MemberStorage {
       await this.#memberFiles.complete(file);
       this.#format = file.format ?? 1;
       this.#file = file;
-      await this.#takeClosedAt();
       return file;
     } catch (error) {
       await this.close();
@@ -106,10 +103,6 @@ export class DiskStorage implements MemberStorage {
 
   markClosed(processId: string): Promise<void> {
     return this.#writeText(CLOSED_FILE, processId);
-  }
-
-  markClosedAt(wallMs: number): Promise<void> {
-    return this.#writeText(CLOSED_AT_FILE, `${Math.floor(wallMs)}`);
   }
 
   async requireLevel(level: number): Promise<void> {
@@ -189,16 +182,6 @@ export class DiskStorage implements MemberStorage {
     if (cause !== undefined) throw new SupersededError(cause.trim());
     this.mayRejoin = await this.#readText(REJOIN_FILE) !== undefined;
     this.closedProcessId = await this.#readText(CLOSED_FILE).catch(() => undefined);
-  }
-
-  /** A snapshot of the running member must not look like the directory of one that has just closed. */
-  async #takeClosedAt(): Promise<void> {
-    const { directory } = this.#options;
-    const text = await this.#readText(CLOSED_AT_FILE).catch(() => undefined);
-    if (text === undefined) return;
-    await this.#files.remove(`${directory}/${CLOSED_AT_FILE}`);
-    await this.#files.syncDirectory(directory);
-    this.closedAtMs = Number(text) || undefined;
   }
 
   async #readText(name: string): Promise<string | undefined> {

@@ -44,25 +44,10 @@ describe("a member's directory", () => {
       await storage.open();
       found.push(storage.closedProcessId);
       await storage.markClosed(processId);
-      await storage.markClosedAt(7);
       await storage.close();
     }
     assertEquals(found, [undefined, "first", "second"]);
     // After a rollback, 0.8.0 takes the whole file for the id.
     assertEquals(new TextDecoder().decode(await readIfPresent(files, "data/closed")), "third");
-  });
-
-  it("shows the time of a close only to the next process", async () => {
-    const files = filesOn(new SimDisk(() => 0.5));
-    const open = async () => {
-      const storage = new DiskStorage({ directory: "data", name: "b", clusterName: "shop", files });
-      await storage.open();
-      await storage.close();
-      return storage;
-    };
-    const first = await open();
-    await first.save({ name: "b", clusterName: "shop", incarnation: 1 });
-    await first.markClosedAt(7.5);
-    assertEquals([(await open()).closedAtMs, (await open()).closedAtMs], [7, undefined]);
   });
 });

@@ -52,10 +52,6 @@ export interface MemberStorage {
   markClosed?(processId: string): Promise<void>;
   /** The last process that {@link markClosed} recorded before {@link open}. */
   readonly closedProcessId?: string | undefined;
-  /** Records the wall time of a close. The next {@link open} removes it. */
-  markClosedAt?(wallMs: number): Promise<void>;
-  /** The time that {@link open} has found, if the previous process recorded one. */
-  readonly closedAtMs?: number | undefined;
   /** Locks out releases below a protocol level, which would misread the log. */
   requireLevel?(level: number): Promise<void>;
   /**

@@ -160,15 +160,20 @@ describe("a shutdown waits for no successor", () => {
 });
 
 describe("a lone member with persistence", () => {
-  it("serves its data right after each restart", async () => {
-    const { machines, time, stop, assertKept } = await deployed("a", { disk: true });
-    for (let restarts = 0; restarts < 3; restarts++) {
-      await time.during(stop("a"));
-      const sinceMs = time.nowMs;
-      const { started, cluster } = machines.start("a");
-      await time.during(started.then(() => cluster.store("s").set("other", 1)));
-      await assertKept("a");
-      assert(time.nowMs - sinceMs < 500, `${time.nowMs - sinceMs}`);
-    }
-  });
+  for (const advertises of [undefined, "127.0.0.1:1"]) {
+    const where = advertises ? "on loopback" : "in a network";
+    it(`listens for a second at each restart, but waits for no lease (${where})`, async () => {
+      const options = { disk: true, advertises, ...advertises && { discovery: undefined } };
+      const { machines, time, stop, assertKept } = await deployed("a", options);
+      for (let restarts = 0; restarts < 3; restarts++) {
+        await time.during(stop("a"));
+        const sinceMs = time.nowMs;
+        const { started, cluster } = machines.start("a");
+        await time.during(started.then(() => cluster.store("s").set("other", 1)));
+        await assertKept("a");
+        const tookMs = time.nowMs - sinceMs;
+        assert(tookMs >= 1_000 && tookMs < 1_500, `${tookMs}`);
+      }
+    });
+  }
 });

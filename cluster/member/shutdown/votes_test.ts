@@ -8,6 +8,8 @@ const KEYS = Array.from({ length: 30 }, (_, i) => `k${i}`);
 const EVICT_AFTER_MS = 20_000;
 /** Well below the lease of 2.5 s, and below the 2 s after which a member misses its quorum. */
 const QUICK_MS = 1_000;
+/** A restarted member listens this long before an election. */
+const LISTEN_MS = 1_000;
 
 async function persistent(names, options = {}) {
   const machines = await Machines.with(names, {
@@ -191,7 +193,7 @@ describe("a persistent cluster that is stopped", () => {
       const rest = "abc".replace(lost, "");
       for (const name of rest) machines.start(name);
       // A loaded replica waits for the other in-sync one, or for its eviction.
-      await assertServes(rest[0], lost === "a" ? 2_000 : EVICT_AFTER_MS + 5_000);
+      await assertServes(rest[0], lost === "a" ? LISTEN_MS + 2_000 : EVICT_AFTER_MS + 5_000);
     }
   });
 

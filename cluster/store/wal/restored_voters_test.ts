@@ -175,18 +175,22 @@ describe("a restored member that was the only voter", () => {
     });
   }
 
-  it("gets them also if its snapshot was taken after close()", async () => {
-    const { members, write, boot, read, snapshot, crash } = await running("a");
-    await write("a", "open");
-    await members.get("a").close();
-    const restore = snapshot().get("a");
-    await boot("a,b", 1_000);
-    await write("a", "paid");
-    crash("a");
-    restore();
-    await boot("a", 0);
-    assertEquals(await read("ab"), ["paid", "paid"]);
-  });
+  for (const [clock, rate] of [["has run on", 0], ["was restored with it", 1]]) {
+    it(`gets them also if its snapshot was taken after close(), and its clock ${clock}`, async () => {
+      const { members, skewsMs, write, boot, read, snapshot, crash } = await running("a");
+      await write("a", "open");
+      const { wallMs } = runtimeOf(members.get("a"));
+      await members.get("a").close();
+      const [restore, closedMs] = [snapshot().get("a"), wallMs()];
+      await boot("a,b", 1_000);
+      await write("a", "paid");
+      crash("a");
+      restore();
+      skewsMs.set("a", rate * (closedMs - wallMs()));
+      await boot("a", 0);
+      assertEquals(await read("ab"), ["paid", "paid"]);
+    });
+  }
 
   it("gets them also if its snapshot was taken while it ran, seconds after a restart", async () => {
     const { world, members, start, write, boot, read, snapshot, crash } = await running("a");
