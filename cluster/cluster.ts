@@ -352,6 +352,7 @@ export class Cluster extends TypedEventTarget<ClusterEventMap> implements AsyncD
    * @param seeds `host:port` each; all members may share one list. Default: `CK_SEEDS` or `CLUSTER_SEEDS`, comma-separated. Without seeds it bootstraps a cluster.
    * @throws {ClusterError} When the cluster rejects the member: `nameTaken`, `otherSettings`.
    * @throws {TypeError} When a seed is no address.
+   * @throws {StoppedError} When the member is closed first.
    */
   start(seeds?: readonly string[], options: CallOptions = {}): Promise<void> {
     return this.#lifecycle.start(seeds, options);

@@ -318,6 +318,18 @@ const PROGRAMS = [
   },
   {
     page: "docs/guides/embedding.md",
+    name: "a member in Deno's own server exits on a SIGTERM that interrupts its start",
+    on: "Deno",
+    blocks: ["Deno.serve("],
+    test: (code) =>
+      run(
+        `${code.replace("await cluster.start", 'Deno.kill(Deno.pid, "SIGTERM"); $&')}
+      console.log("ready:", cluster.health.ready);`,
+        /ready: false/,
+      ),
+  },
+  {
+    page: "docs/guides/embedding.md",
     name: "a member in another copy of Hono is joined, and serves its API",
     on: "Deno",
     blocks: ["Deno.serve(", "cluster.api()"],

@@ -18,15 +18,19 @@ const COMMAND_LINE = "/proc/self/cmdline";
 /** @param elapsedMs The time since the signal arrived. */
 export async function raise(signal: NodeJS.Signals, elapsedMs: number): Promise<void> {
   const { process } = globalThis;
-  if (signal === "SIGTERM" && mayBeWatched()) {
-    await pause(systemClock(), Math.max(0, WATCHER_GRACE_MS - elapsedMs));
-    await pause(systemClock(), 100); // after a stall, the watcher's overdue timer fires first
-  }
+  await outliveWatcher(signal, elapsedMs);
   // Linux ignores an unhandled signal to process 1, and Windows has no exit by a signal.
   if (process.pid === 1 || process.platform === "win32") {
     process.exit(128 + constants.signals[signal]);
   }
   process.kill(process.pid, signal);
+}
+
+/** Waits until a watcher that has sent the signal would have discarded the program. */
+export async function outliveWatcher(signal: NodeJS.Signals, elapsedMs: number): Promise<void> {
+  if (signal !== "SIGTERM" || !mayBeWatched()) return;
+  await pause(systemClock(), Math.max(0, WATCHER_GRACE_MS - elapsedMs));
+  await pause(systemClock(), 100); // after a stall, the watcher's overdue timer fires first
 }
 
 /** Deno has no API for its own flags, so only Linux can rule a watcher out. */

@@ -32,6 +32,8 @@ export interface SignalOptions {
   readonly drainTimeoutMs: number;
   /** Given for a mounted member, which leaves everything to a program that handles the signal. */
   readonly mounted?: { readonly denoListeners: DenoListeners };
+  /** Called when the program does not handle the first signal, which will therefore end it. */
+  readonly onFatal?: (signal: NodeJS.Signals) => void;
 }
 
 /**
@@ -43,7 +45,7 @@ export interface SignalOptions {
  */
 export function closeOnSignals(
   cluster: Closable,
-  { drainTimeoutMs, mounted }: SignalOptions,
+  { drainTimeoutMs, mounted, onFatal }: SignalOptions,
 ): () => void {
   const { process } = globalThis;
   const force = new AbortController();
@@ -91,7 +93,10 @@ export function closeOnSignals(
       const awaitsPeer = !isCtrlC && runtime !== undefined && expectsRestartingPeer(runtime);
       first = { atMs: performance.now(), awaitsPeer, isCtrlC };
       internalsOf(cluster, "close").signalled(signal);
-      if (kind !== "handled") fatal = signal;
+      if (kind !== "handled") {
+        fatal = signal;
+        onFatal?.(signal);
+      }
       if (kind === "handled" && runtime?.local.session) {
         endStandby = standBy(cluster, runtime, close);
       } else close();
