@@ -10,7 +10,7 @@ import { Cluster } from "../cluster.ts";
 import { addrOf, assertSays, Machines } from "./_harness.ts";
 
 const ORPHANED =
-  /^\.\/data belongs to cluster \w+\.1, whose members are unreachable: start its members, or delete \.\/data to start a new cluster$/;
+  /^\.\/data belongs to cluster \w+\.1, whose members are unreachable: start its members, or move \.\/data away to start a new cluster$/;
 const emptied = () => ({ raft: { stores: new PersistentStorage() } });
 
 describe("the directory of a cluster that no longer responds", () => {
@@ -43,7 +43,7 @@ describe("the directory of a cluster that no longer responds", () => {
     assertSays(machines.of("c"), ORPHANED);
     assertSays(
       machines.of("a"),
-      /^the directory of c belongs to cluster 7f3a\.1, .* delete the directory of c /,
+      /^the directory of c belongs to cluster 7f3a\.1, .* move the directory of c away /,
     );
   });
 });

@@ -18,6 +18,7 @@ import {
 } from "../core/bootstrap/contract.ts";
 import { belongsTo, type Hello, readHello } from "../core/bootstrap/hello.ts";
 import { hasClosed } from "../core/bootstrap/kept_votes.ts";
+import type { StartStatus } from "../core/bootstrap/start_wait.ts";
 import type { MemberId, MemberRecord } from "../core/state.ts";
 import type { PeerResponse } from "../controller/messages.ts";
 import { type Transport, UnreachableError } from "../../../transport/transport.ts";
@@ -141,11 +142,14 @@ export class BootstrapDriver {
     return this.#seeds;
   }
 
-  /** Whether a probe of an earlier round has no result yet, as that of a busy peer. */
-  get hasSlowProbe(): boolean {
+  /** What the probes show. A member's own port is open, even if it cannot reach its public address. */
+  get probes(): Omit<StartStatus, "isSoleVoter"> {
+    const { clock, addr, hasOwnPort } = this.#options;
     const [oldest] = this.#pending;
-    return oldest !== undefined &&
-      this.#options.clock.now() - oldest.sentMs >= BOOTSTRAP_TIMES.roundMs;
+    return {
+      isPortClosed: !hasOwnPort && this.#bootstrap.hasRefused(addr),
+      hasSlowProbe: oldest !== undefined && clock.now() - oldest.sentMs >= BOOTSTRAP_TIMES.roundMs,
+    };
   }
 
   /** Recent responses. */

@@ -11,6 +11,12 @@ function slowAdvice(isEarly: boolean, isPod: boolean): string {
   return `${advice}, and if its host is permanently lost, take it out of discovery${pod} and see ClusterNoMajority in the runbook`;
 }
 
+/** Cause and remedy when a restarted member has waited in vain for its server. */
+export function portClosedText(addr: string): string {
+  return `has waited in vain for ${addr} to accept connections, so no running member could stop it if its ` +
+    "directory is an older copy: let the server listen first, or call start() last and without await";
+}
+
 /** The member that waits. */
 export interface WaitingMember {
   readonly clusterName: string;
@@ -101,7 +107,7 @@ export function textOf(
       const kept = waiting.of === undefined ? dir : `the directory of ${waiting.of}`;
       return kept === undefined
         ? `waits for cluster ${waiting.cluster}, whose members are unreachable: start its members`
-        : `${kept} belongs to cluster ${waiting.cluster}, whose members are unreachable: start its members, or delete ${kept} to start a new cluster`;
+        : `${kept} belongs to cluster ${waiting.cluster}, whose members are unreachable: start its members, or move ${kept} away to start a new cluster`;
     }
     case "two": {
       const { length } = waiting.clusters;

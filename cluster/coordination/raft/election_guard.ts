@@ -13,7 +13,7 @@ import {
   type Peer,
   type Standoff,
 } from "../core/bootstrap/abstention.ts";
-import { BOOTSTRAP_TIMES } from "../core/bootstrap/contract.ts";
+import { type StartStatus, StartWait, TICK_MS } from "../core/bootstrap/start_wait.ts";
 import type { Timing } from "../core/timing.ts";
 
 /** Keeps one node out of the elections in which it abstains. */
@@ -28,7 +28,9 @@ export class ElectionGuard {
     this.#node = node;
     this.#clock = clock;
     node.events.addEventListener("role", ({ detail }) => {
-      if (detail.leader !== undefined) this.listen(0);
+      if (detail.leader === undefined) return;
+      this.#cancel?.();
+      this.listen(0);
     });
   }
 
@@ -48,24 +50,22 @@ export class ElectionGuard {
   }
 
   /**
-   * Listens for a second, after which a sole voter campaigns. No other voter can stop that one, so it
-   * takes another second if a peer is slow to respond. No restart is exempt: a restored machine has
-   * the files and the clock of one that has just closed, and does not know who has joined since.
+   * Takes part in no election until the {@link StartWait} ends, when a sole voter campaigns.
    *
-   * @param hasSlowProbe Whether this member still waits for such a response.
+   * @param observe Gives what the member's probes show now.
+   * @param warn Called if the wait ends although the member's port is still closed.
    */
-  start(hasSlowProbe: () => boolean): void {
-    const { initialDelayMs, responseTtlMs } = BOOTSTRAP_TIMES;
-    const end = () => {
+  start(observe: () => Omit<StartStatus, "isSoleVoter">, warn: () => void): void {
+    const wait = new StartWait();
+    const tick = (): void => {
+      const status = { ...observe(), isSoleVoter: this.#isSoleVoter };
+      if (!wait.tick(status)) return void (this.#cancel = this.#clock.setTimer(TICK_MS, tick));
+      if (status.isPortClosed) warn();
       this.listen(0);
-      if (this.#waitMs(0) === 0) this.#node.campaign();
+      if (status.isSoleVoter && this.#waitMs(0) === 0) this.#node.campaign();
     };
-    this.listen(this.#isSoleVoter ? responseTtlMs : initialDelayMs);
-    if (!this.#isSoleVoter) return;
-    this.#cancel = this.#clock.setTimer(initialDelayMs, () => {
-      if (hasSlowProbe()) this.#cancel = this.#clock.setTimer(responseTtlMs - initialDelayMs, end);
-      else end();
-    });
+    this.listen(Infinity);
+    this.#cancel = this.#clock.setTimer(TICK_MS, tick);
   }
 
   close(): void {

@@ -36,17 +36,17 @@ function guarding(voters) {
   return {
     guard,
     node,
+    clock,
     accepted,
     runTimers,
+    follow: (leader) => node.events.dispatchEvent(new CustomEvent("role", { detail: { leader } })),
     seeLater: () => guard.observe(log("a", 10), log("d", 20)),
   };
 }
 
 describe("a Raft node that abstains", () => {
   it("drops votes and postpones its election while it listens, until it has a leader", () => {
-    const { guard, node, accepted } = guarding("abc");
-    const follow = (leader) =>
-      node.events.dispatchEvent(new CustomEvent("role", { detail: { leader } }));
+    const { guard, node, accepted, follow } = guarding("abc");
     guard.listen(1_000);
     follow(undefined);
     assertEquals([accepted(), node.postponedMs], ["11000", 1_000]);
@@ -54,22 +54,46 @@ describe("a Raft node that abstains", () => {
     assertEquals([accepted(), node.postponedMs], ["11111", 0]);
   });
 
+  const never = () => ({});
+  const closedUntil = (untilMs) => (nowMs) => ({ isPortClosed: nowMs <= untilMs });
+  const slow = () => ({ hasSlowProbe: true });
   for (
-    const [when, voters, prepare, campaignedMs] of [
-      ["after a second", "a", () => false, 1_000],
-      ["after two if a peer is slow", "a", () => true, 2_000],
-      ["never beside other voters", "abc", () => false, undefined],
-      ["never if it lacks commits", "a", ({ seeLater }) => void seeLater(), undefined],
-      ["never once closed", "a", ({ guard }) => void guard.close(), undefined],
+    const [when, voters, probes, expected] of [
+      ["for a second, and then campaigns", "a", never, [1_000, 1_000, 0]],
+      ["for two if a peer is slow", "a", slow, [2_000, 2_000, 0]],
+      ["for one beside other voters, and leaves the rest to Raft", "abc", slow, [
+        1_000,
+        undefined,
+        0,
+      ]],
+      ["for a second after its port has opened", "a", closedUntil(3_000), [4_000, 4_000, 0]],
+      ["until it warns that its port stays closed", "a", closedUntil(9_000), [3_100, 3_100, 1]],
     ]
   ) {
-    it(`campaigns at its start ${when}`, () => {
-      const test = guarding(voters);
-      test.guard.start(() => isSlow);
-      const isSlow = prepare(test);
-      assertEquals(test.accepted(), "11000");
+    it(`listens at its start ${when}`, () => {
+      const { guard, node, clock, accepted, runTimers } = guarding(voters);
+      let warnings = 0;
+      guard.start(() => probes(clock.now()), () => warnings++);
+      assertEquals(accepted(), "11000");
+      runTimers();
+      assertEquals([clock.now(), node.campaignedMs, warnings], expected);
+      assertEquals([accepted(), node.postponedMs], ["11111", 0]);
+    });
+  }
+
+  for (
+    const [when, act] of [
+      ["if it lacks commits", ({ seeLater }) => seeLater()],
+      ["once it is closed", ({ guard }) => guard.close()],
+      ["once it has a leader", ({ follow }) => follow("b")],
+    ]
+  ) {
+    it(`does not campaign at its start ${when}`, () => {
+      const test = guarding("a");
+      test.guard.start(never, () => {});
+      act(test);
       test.runTimers();
-      assertEquals(test.node.campaignedMs, campaignedMs);
+      assertEquals(test.node.campaignedMs, undefined);
     });
   }
 

@@ -23,6 +23,7 @@ import { RaftIdentity } from "./identity.ts";
 import { RaftControllerClient } from "./controller_client.ts";
 import type { PeerRequest } from "../controller/messages.ts";
 import { BootstrapDriver } from "./bootstrap_driver.ts";
+import { portClosedText } from "./bootstrap_status.ts";
 import { MemberSession } from "../controller/session.ts";
 import type { MemberStorage } from "../storage/member_storage.ts";
 import { GenerationGuard } from "./generation_guard.ts";
@@ -303,7 +304,10 @@ export class RaftStrategy extends SessionStrategy implements Strategy {
       this.#loaded.resolve();
       if (this.#closed) return;
       this.#bootstrapDriver.start();
-      this.#identity.group?.elections.start(() => this.#bootstrapDriver.hasSlowProbe);
+      this.#identity.group?.elections.start(
+        () => this.#bootstrapDriver.probes,
+        () => this.#options.logger.warn(portClosedText(profile().addr)),
+      );
     }, signal);
   }
 

@@ -1,6 +1,7 @@
 // @ts-nocheck: test code
 import { assertEquals, assertMatch } from "@std/assert";
 import { describe, it as test } from "node:test";
+import { addrOf, Machines } from "../../acceptance/_harness.ts";
 import { VERSIONS_PER_SECOND } from "../../coordination/core/versions.ts";
 import { range } from "../_harness.ts";
 import { runtimeOf, withDisks } from "./_harness.ts";
@@ -219,6 +220,63 @@ describe("a restored member that was the only voter", () => {
     assertEquals([base > 0, position[0], known.some(({ name }) => name === "c")], [true, 0, true]);
     assertMatch(members.get("a").health.reasons.join(), /recover\(\) on c keeps its changes/);
   });
+});
+
+describe("a restored sole voter that cannot be reached while it starts", () => {
+  /** Restarts "a" from before "b" joined, and lets `obstruct` make it unreachable. */
+  async function restored(obstruct) {
+    const machines = await Machines.with("a", { disk: true, partitions: 2 });
+    const store = (name) => machines.of(name).cluster.store("s");
+    await machines.time.during(store("a").set("order", "open"));
+    const restore = machines.diskOf("a").snapshot();
+    machines.start("b");
+    await machines.advance(10_000);
+    await machines.time.during(store("a").set("order", "paid"));
+    machines.kill("a");
+    restore();
+    await machines.advance(3_000);
+    await started(machines);
+    obstruct(machines);
+    await machines.advance(20_000);
+    return await machines.time.during(Promise.all([..."ab"].map((one) => store(one).get("order"))));
+  }
+
+  for (const ms of [1_500, 2_900]) {
+    it(`gets the running member's writes if its server listens after ${ms} ms`, async () => {
+      const late = (machines) => closePort(machines, ms);
+      assertEquals(await restored(late), ["paid", "paid"]);
+    });
+  }
+
+  it("gets them if its event loop blocks for longer than it listens", async () => {
+    const block = (machines) => {
+      // The other member's probes are lost meanwhile, so none is ready when the loop continues.
+      machines.of("a").sim.pause(2_500);
+      closePort(machines, 2_500);
+    };
+    assertEquals(await restored(block), ["paid", "paid"]);
+  });
+
+  it("starts in the end if its server never listens, and names the remedy", async () => {
+    const machines = await Machines.with("a", { disk: true, partitions: 2 });
+    machines.kill("a");
+    const { log, cluster } = await started(machines);
+    closePort(machines, 60_000);
+    await machines.within(8_000, () => cluster.health.ready);
+    assertMatch(log.join("\n"), /in vain for 10.0.0.1:1 .* let the server listen first/);
+  });
+
+  async function started(machines) {
+    const running = machines.start("a");
+    await machines.within(100, () => machines.network.places.get(addrOf("a")).handlers, 0.01);
+    return running;
+  }
+
+  function closePort({ network, time }, ms) {
+    const place = network.places.get(addrOf("a")), { handlers } = place;
+    place.handlers = undefined;
+    time.at(time.nowMs + ms, () => place.handlers = handlers);
+  }
 });
 
 describe("two voters that are restored to a history which an earlier restore has abandoned", () => {
