@@ -236,7 +236,7 @@ describe("a restored sole voter that cannot be reached while it starts", () => {
     restore();
     await machines.advance(3_000);
     await started(machines);
-    obstruct(machines);
+    await obstruct(machines);
     await machines.advance(20_000);
     return await machines.time.during(Promise.all([..."ab"].map((one) => store(one).get("order"))));
   }
@@ -249,10 +249,10 @@ describe("a restored sole voter that cannot be reached while it starts", () => {
   }
 
   it("gets them if its event loop blocks for longer than it listens", async () => {
-    const block = (machines) => {
-      // The other member's probes are lost meanwhile, so none is ready when the loop continues.
+    const block = async (machines) => {
+      machines.of("b").sim.pause(2_900); // its next probe comes soon after the block
+      await machines.advance(150);
       machines.of("a").sim.pause(2_500);
-      closePort(machines, 2_500);
     };
     assertEquals(await restored(block), ["paid", "paid"]);
   });
@@ -267,7 +267,7 @@ describe("a restored sole voter that cannot be reached while it starts", () => {
   });
 
   async function started(machines) {
-    const running = machines.start("a");
+    const running = machines.start("a", { seeds: [] });
     await machines.within(100, () => machines.network.places.get(addrOf("a")).handlers, 0.01);
     return running;
   }
