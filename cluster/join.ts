@@ -21,7 +21,6 @@ import { LocalCopies } from "./start/local_copies.ts";
 import type { Port } from "./start/port.ts";
 import type { Route } from "./start/rerouted.ts";
 import { isSandbox, SANDBOX_REMEDY } from "./start/sandbox.ts";
-import { outliveWatcher } from "./start/raise.ts";
 import { closeOnSignals } from "./start/signals.ts";
 import { AddressClaim, DEFAULT_LISTEN } from "./start/hot_reload.ts";
 import { loadModule } from "../kit/load_module.ts";
@@ -144,7 +143,6 @@ export async function listenAndJoin(
   }
   const claim = new AddressClaim(listen ?? DEFAULT_LISTEN, member);
   let removeListeners: (() => void) | undefined;
-  let fatal: NodeJS.Signals | undefined;
   let port: Port | undefined;
   let copies: LocalCopies | undefined;
   const onClosed = async () => {
@@ -203,15 +201,12 @@ export async function listenAndJoin(
     app.get("/", (c) => c.redirect("./cluster"));
     app.route("/", cluster.metricsRoutes());
     port.serve((request, env) => app.fetch(request, env as object));
-    const onFatal = (signal: NodeJS.Signals) => fatal = signal;
-    if (closes) removeListeners = closeOnSignals(cluster, { ...member, onFatal });
+    if (closes) removeListeners = closeOnSignals(cluster, member);
     await claim.start(cluster, seeds, signal);
     return cluster;
   } catch (error) {
     port?.serve(() => new Response(null, { status: 503 }));
     await onClosed();
-    // A program that is about to be ended must not report the interrupted join as its failure.
-    if (fatal !== undefined) await outliveWatcher(fatal, 0);
     throw error;
   }
 }

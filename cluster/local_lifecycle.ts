@@ -37,6 +37,7 @@ import { countInWindow } from "./store/caller/window_counts.ts";
 import { runStep } from "../kit/faults.ts";
 import { preloadNetworking } from "./start/preload.ts";
 import { DenoListeners } from "./start/program_listeners.ts";
+import { outliveWatcher } from "./start/raise.ts";
 import { closeOnSignals } from "./start/signals.ts";
 import { openListeners } from "../transport/server/requests.ts";
 import { loadModule } from "../kit/load_module.ts";
@@ -145,8 +146,9 @@ export class LocalLifecycle implements MemberLifecycle {
       this.#handleSignals();
       const starting = this.#start(seedsOf(seeds), options.signal);
       this.early.begin();
-      this.#started = this.waiting(starting.catch((error) => {
+      this.#started = this.waiting(starting.catch(async (error) => {
         this.early.fail(error);
+        await outliveWatcher();
         throw error;
       }));
       this.simulatedHost?.starting?.(this.#started);

@@ -73,18 +73,20 @@ describe("a member on a real machine", PROCESSES, () => {
     },
   );
 
-  it("deno --watch reports no error for a join that a save interrupts", {
-    skip: !("Deno" in globalThis),
-  }, async () => {
-    const dir = await mkdtemp(`${tmpdir()}/watched-`);
-    await using _dir = { [Symbol.asyncDispose]: () => rm(dir, { recursive: true }) };
-    const file = new URL("./testdata/joining_main.ts", import.meta.url);
-    await using watcher = new Program([...thisRuntime(), `--watch=${dir}`, file]);
-    await eventually("it waits", () => watcher.output.includes("waits"));
-    await writeFile(`${dir}/saved`, "");
-    await eventually("it waits again", () => /waits.*waits/s.test(watcher.output));
-    assert(!watcher.output.includes("StoppedError"), watcher.output);
-  });
+  for (const mode of ["join", "thread", "mounted"]) {
+    it(`deno --watch reports no error for a start that a save interrupts (${mode})`, {
+      skip: !("Deno" in globalThis),
+    }, async () => {
+      const dir = await mkdtemp(`${tmpdir()}/watched-`);
+      await using _dir = { [Symbol.asyncDispose]: () => rm(dir, { recursive: true }) };
+      const file = new URL("./testdata/joining_main.ts", import.meta.url);
+      await using watcher = new Program([...thisRuntime(), `--watch=${dir}`, file, mode]);
+      await eventually("it waits", () => watcher.output.includes("waits"));
+      await writeFile(`${dir}/saved`, "");
+      await eventually("it waits again", () => /waits.*waits/s.test(watcher.output));
+      assert(!watcher.output.includes("StoppedError"), watcher.output);
+    });
+  }
 
   it("a seed at a web server's port is called that first", async () => {
     await using web = await listen({ hostname: "127.0.0.1", port: 0, fetch: new Hono().fetch });

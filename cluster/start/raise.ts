@@ -15,22 +15,32 @@ import { pause } from "../../kit/scheduling/clock_waits.ts";
 const WATCHER_GRACE_MS = 500;
 const COMMAND_LINE = "/proc/self/cmdline";
 
-/** @param elapsedMs The time since the signal arrived. */
-export async function raise(signal: NodeJS.Signals, elapsedMs: number): Promise<void> {
+/** When this process last received SIGTERM. */
+let sigtermMs: number | undefined;
+
+/** Takes each signal that a member receives. */
+export function noteSignal(signal: NodeJS.Signals): void {
+  if (signal === "SIGTERM") sigtermMs = performance.now();
+}
+
+/**
+ * After SIGTERM, waits until a watcher would have discarded the program. A start that the signal has
+ * interrupted rejects only then, since the watcher would print its error.
+ */
+export async function outliveWatcher(): Promise<void> {
+  if (sigtermMs === undefined || !mayBeWatched()) return;
+  await pause(systemClock(), Math.max(0, sigtermMs + WATCHER_GRACE_MS - performance.now()));
+  await pause(systemClock(), 100); // after a stall, the watcher's overdue timer fires first
+}
+
+export async function raise(signal: NodeJS.Signals): Promise<void> {
   const { process } = globalThis;
-  await outliveWatcher(signal, elapsedMs);
+  if (signal === "SIGTERM") await outliveWatcher();
   // Linux ignores an unhandled signal to process 1, and Windows has no exit by a signal.
   if (process.pid === 1 || process.platform === "win32") {
     process.exit(128 + constants.signals[signal]);
   }
   process.kill(process.pid, signal);
-}
-
-/** Waits until a watcher that has sent the signal would have discarded the program. */
-export async function outliveWatcher(signal: NodeJS.Signals, elapsedMs: number): Promise<void> {
-  if (signal !== "SIGTERM" || !mayBeWatched()) return;
-  await pause(systemClock(), Math.max(0, WATCHER_GRACE_MS - elapsedMs));
-  await pause(systemClock(), 100); // after a stall, the watcher's overdue timer fires first
 }
 
 /** Deno has no API for its own flags, so only Linux can rule a watcher out. */

@@ -15,7 +15,7 @@ import { closeWithListeners } from "../member/shutdown/listener_drain.ts";
 import type { CloseOptions } from "../member/shutdown/request_drain.ts";
 import { awaitStandbyEnd } from "../member/shutdown/standby.ts";
 import { hasData, lastReplicaCount } from "../member/shutdown/successors.ts";
-import { raise } from "./raise.ts";
+import { noteSignal, raise } from "./raise.ts";
 import {
   addMemberListener,
   type DenoListeners,
@@ -32,8 +32,6 @@ export interface SignalOptions {
   readonly drainTimeoutMs: number;
   /** Given for a mounted member, which leaves everything to a program that handles the signal. */
   readonly mounted?: { readonly denoListeners: DenoListeners };
-  /** Called when the program does not handle the first signal, which will therefore end it. */
-  readonly onFatal?: (signal: NodeJS.Signals) => void;
 }
 
 /**
@@ -45,12 +43,12 @@ export interface SignalOptions {
  */
 export function closeOnSignals(
   cluster: Closable,
-  { drainTimeoutMs, mounted, onFatal }: SignalOptions,
+  { drainTimeoutMs, mounted }: SignalOptions,
 ): () => void {
   const { process } = globalThis;
   const force = new AbortController();
   let first:
-    | { readonly atMs: number; readonly awaitsPeer: boolean; readonly isCtrlC: boolean }
+    | { readonly awaitsPeer: boolean; readonly isCtrlC: boolean }
     | undefined;
   /** The signal that ends the process once the member has closed. */
   let fatal: NodeJS.Signals | undefined;
@@ -65,7 +63,7 @@ export function closeOnSignals(
     stop();
     // Of several members the last one ends the process.
     if (fatal !== undefined && process.listenerCount(fatal) <= passiveListenerCount()) {
-      void raise(fatal, performance.now() - first!.atMs);
+      void raise(fatal);
     }
   };
   const close = () => {
@@ -83,6 +81,7 @@ export function closeOnSignals(
     ).then(end, end);
   };
   const onSignal = (signal: typeof SIGNALS[number]) => {
+    noteSignal(signal);
     const kind = program.receive(signal, first === undefined);
     if (first === undefined) {
       announceClosing(internalsOf(cluster, "close"));
@@ -91,12 +90,9 @@ export function closeOnSignals(
       const isCtrlC = signal === "SIGINT" && isatty(0);
       // Decided now: members that get the signal together are not restarting.
       const awaitsPeer = !isCtrlC && runtime !== undefined && expectsRestartingPeer(runtime);
-      first = { atMs: performance.now(), awaitsPeer, isCtrlC };
+      first = { awaitsPeer, isCtrlC };
       internalsOf(cluster, "close").signalled(signal);
-      if (kind !== "handled") {
-        fatal = signal;
-        onFatal?.(signal);
-      }
+      if (kind !== "handled") fatal = signal;
       if (kind === "handled" && runtime?.local.session) {
         endStandby = standBy(cluster, runtime, close);
       } else close();

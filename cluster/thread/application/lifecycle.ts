@@ -27,6 +27,7 @@ import type { MemberOptions, ResolvedOptions } from "../../member/resolved_optio
 import type { MemberEngine } from "../../member/runtime_context.ts";
 import { EarlyCalls } from "../../member/handles/early_calls.ts";
 import { onProcessExit } from "../../start/process_exit.ts";
+import { outliveWatcher } from "../../start/raise.ts";
 import { startStep } from "../../start/start_step.ts";
 import { Bridge } from "../bridge/bridge.ts";
 import { methodOf, post, stubOf } from "../bridge/stubs.ts";
@@ -225,6 +226,7 @@ export class ThreadLifecycle implements MemberLifecycle {
     } catch (error) {
       this.early.fail(error);
       await (this.#closing ?? this.#terminate());
+      await outliveWatcher();
       throw error;
     }
   }
