@@ -147,7 +147,7 @@ export class BootstrapDriver {
     const { clock, addr, hasOwnPort } = this.#options;
     const [oldest] = this.#pending;
     return {
-      isPortClosed: !hasOwnPort && this.#bootstrap.hasRefused(addr),
+      isPortClosed: !hasOwnPort && this.#bootstrap.hasFailed(addr, clock.now()),
       hasSlowProbe: oldest !== undefined && clock.now() - oldest.sentMs >= BOOTSTRAP_TIMES.roundMs,
     };
   }

@@ -13,8 +13,8 @@ function slowAdvice(isEarly: boolean, isPod: boolean): string {
 
 /** Cause and remedy when a restarted member has waited in vain for its server. */
 export function portClosedText(addr: string): string {
-  return `has waited in vain for ${addr} to accept connections, so no running member could stop it if its ` +
-    "directory is an older copy: let the server listen first, or call start() last and without await";
+  return `could not reach itself at ${addr} after its restart, and waits no longer for members ` +
+    "that may have later writes: let the server listen before start(), or check 'advertiseAddr'";
 }
 
 /** The member that waits. */

@@ -248,6 +248,12 @@ describe("a restored sole voter that cannot be reached while it starts", () => {
     });
   }
 
+  it("gets them if a forwarder closes each connection until its server listens", async () => {
+    const forwarder = { packet: () => {}, connection: (conn) => conn.abort() };
+    const late = (machines) => closePort(machines, 2_000, forwarder);
+    assertEquals(await restored(late), ["paid", "paid"]);
+  });
+
   it("gets them if its event loop blocks for longer than it listens", async () => {
     const block = async (machines) => {
       machines.of("b").sim.pause(2_900); // its next probe comes soon after the block
@@ -263,7 +269,7 @@ describe("a restored sole voter that cannot be reached while it starts", () => {
     const { log, cluster } = await started(machines);
     closePort(machines, 60_000);
     await machines.within(8_000, () => cluster.health.ready);
-    assertMatch(log.join("\n"), /in vain for 10.0.0.1:1 .* let the server listen first/);
+    assertMatch(log.join("\n"), /itself at 10.0.0.1:1 .* listen before start.* 'advertiseAddr'/);
   });
 
   async function started(machines) {
@@ -272,9 +278,9 @@ describe("a restored sole voter that cannot be reached while it starts", () => {
     return running;
   }
 
-  function closePort({ network, time }, ms) {
+  function closePort({ network, time }, ms, forwarder) {
     const place = network.places.get(addrOf("a")), { handlers } = place;
-    place.handlers = undefined;
+    place.handlers = forwarder;
     time.at(time.nowMs + ms, () => place.handlers = handlers);
   }
 });

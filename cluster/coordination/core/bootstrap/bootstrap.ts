@@ -366,6 +366,12 @@ export class Bootstrap {
     return this.#replies.get(addr)?.refused === true;
   }
 
+  /** Whether the last probe of an address has failed before its timeout, and reached no member. */
+  hasFailed(addr: string, nowMs: number): boolean {
+    const { hello, why, expiresMs = -Infinity } = this.#replies.get(addr) ?? {};
+    return hello === undefined && why === undefined && nowMs < expiresMs;
+  }
+
   /** The members whose processes are proved to have ended. With persistence, they could still return. */
   provedGone(nowMs: number): readonly MemberId[] {
     const { hello, members = [] } = this.#local;

@@ -83,6 +83,24 @@ describe("Bootstrap", () => {
     });
   }
 
+  it("counts a probe as failed unless it timed out, or reached a member", () => {
+    const hello = { name: "a", incarnation: 1, processId: "a", addr: "a:1", minClusterSize: 1 };
+    const hasFailed = (result, nowMs) => {
+      const one = new Bootstrap({ hello, memberAddrs: new Set(), probesSeeds: true }, 0);
+      one.step({ type: "timeout" }, 0);
+      if (result) one.step({ type: "failed", round: 1, addr: "a:1", ...result }, nowMs);
+      return one.hasFailed("a:1", nowMs);
+    };
+    assertEquals([
+      hasFailed({ refused: true }, 2_100),
+      hasFailed({ refused: false }, 1_999),
+      hasFailed({ refused: false }, 2_000),
+      hasFailed({ refused: false, why: "this member replays its log" }, 1),
+      hasFailed({ type: "answer", hello: { ...hello, seeds: [], probers: [] } }, 1),
+      hasFailed(undefined, 1),
+    ], [true, true, false, false, false, false]);
+  });
+
   it("a member that rejoined ignores responses to its previous incarnation", () => {
     const cluster = { id: "1.1", voters: [], position: [1, 1, 1], hasLeader: false } as const;
     const own = (incarnation: number): LocalStatus => ({

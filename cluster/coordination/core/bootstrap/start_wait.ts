@@ -14,7 +14,7 @@ const MAX_PORT_CLOSED_MS = 3_000;
 
 /** What a member knows at one tick. */
 export interface StartStatus {
-  /** Whether the server in which it is mounted refuses connections, so that no peer can reach it. */
+  /** Whether its address fails its own probes, as when the server in which it is mounted does not listen yet. */
   readonly isPortClosed: boolean;
   /** Whether it still waits for a peer's response to an earlier probe. */
   readonly hasSlowProbe: boolean;
