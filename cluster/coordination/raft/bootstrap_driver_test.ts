@@ -40,9 +40,9 @@ describe("a seed with a quorum", () => {
       const { driver, probesWithin, endVoter } = following(disk);
       assertEquals(await probesWithin(3_000), 0);
       endVoter();
-      assertEquals([await probesWithin(499), driver.hasSlowProbe], [Number(disk), false]);
+      assertEquals([await probesWithin(499), driver.probes.hasSlowProbe], [Number(disk), false]);
       await probesWithin(501);
-      assertEquals(driver.hasSlowProbe, disk);
+      assertEquals(driver.probes.hasSlowProbe, disk);
       driver.stop();
     });
   }
