@@ -1,6 +1,6 @@
 module ck.example/bench/ckit
 
-go 1.24.0
+go 1.27.0
 
 require github.com/grafana/ckit v0.0.0-20260226120531-bbed30d6364e
 

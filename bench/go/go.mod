@@ -1,9 +1,9 @@
 module ck.example/bench/go
 
-go 1.24.0
+go 1.27.0
 
 require (
-	github.com/hashicorp/go-hclog v1.6.2
+	github.com/hashicorp/go-hclog v1.6.3
 	github.com/hashicorp/raft v1.7.3
 	github.com/hashicorp/raft-boltdb/v2 v2.3.1
 )

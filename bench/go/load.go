@@ -33,9 +33,7 @@ func closedLoop(concurrency, count int, warmup, measured time.Duration, op func(
 	until := from.Add(measured)
 	var workers sync.WaitGroup
 	for worker := range concurrency {
-		workers.Add(1)
-		go func() {
-			defer workers.Done()
+		workers.Go(func() {
 			for sequence := uint64(0); ; sequence++ {
 				began := time.Now()
 				if count > 0 && begun.Add(1) > int64(count) || count <= 0 && began.After(until) {
@@ -50,7 +48,7 @@ func closedLoop(concurrency, count int, warmup, measured time.Duration, op func(
 					latencies[worker] = append(latencies[worker], ended.Sub(began))
 				}
 			}
-		}()
+		})
 	}
 	workers.Wait()
 	elapsed := measured

@@ -102,7 +102,7 @@ func openStores(o nodeOptions) (logStable, raft.SnapshotStore, error) {
 
 func parseMembers(list string) (raft.Configuration, error) {
 	var c raft.Configuration
-	for _, member := range strings.Split(list, ",") {
+	for member := range strings.SplitSeq(list, ",") {
 		name, addr, ok := strings.Cut(member, "=")
 		if !ok {
 			return c, fmt.Errorf("member %q is not NAME=ADDR", member)

@@ -1,10 +1,10 @@
 module ck.example/security/noise
 
-go 1.24.0
+go 1.27.0
 
 require (
 	github.com/flynn/noise v1.1.0
-	golang.org/x/crypto v0.0.0-20210322153248-0c34fe9e7dc2
+	golang.org/x/crypto v0.62.0
 )
 
-require golang.org/x/sys v0.0.0-20201119102817-f84b799fce68 // indirect
+require golang.org/x/sys v0.51.0 // indirect
