@@ -14,7 +14,7 @@ import { cpSync } from "node:fs";
 import { pathToFileURL } from "node:url";
 import { parseArgs } from "node:util";
 import { packageFiles } from "./package_copy.ts";
-import { rootFolder } from "./runtimes.ts";
+import { publishingDeno, rootFolder } from "./runtimes.ts";
 import { TEST_INDEX } from "./test_index.ts";
 import { codeFiles } from "./test_tiers.ts";
 import { help, parseOrExit } from "./usage.ts";
@@ -36,7 +36,8 @@ const runFlags = selection ? ["--no-check", "--filter=/^$/"] : [];
 
 /** Returns the command's output. @throws {Error} If it fails, or a whole run takes too long. */
 async function deno(...args: readonly string[]): Promise<string> {
-  const { success, signal, stdout, stderr } = await new Deno.Command(Deno.execPath(), {
+  const executable = args[0] === "publish" ? await publishingDeno() : Deno.execPath();
+  const { success, signal, stdout, stderr } = await new Deno.Command(executable, {
     args: [...args],
     cwd: folder,
     env: { NO_COLOR: "1" },

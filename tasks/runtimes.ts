@@ -16,7 +16,13 @@ export type RuntimeName = typeof RUNTIMES[number];
 const root = fileURLToPath(new URL("..", import.meta.url));
 
 /** The oldest versions that run the sources and the tests. */
-const OLDEST = { bun: [1, 4], node: [24, 0] } as const;
+const OLDEST = { bun: [1, 4], node: [26, 0] } as const;
+
+/**
+ * The last version of Deno that contains the publisher. Later ones download the latest release of a
+ * separate program, so a rehearsal could differ from the release, and fails on a mirror without it.
+ */
+const PUBLISHING_DENO = "2.9.9";
 
 async function versionOf(command: string): Promise<readonly [number, number] | undefined> {
   try {
@@ -77,6 +83,31 @@ export function npm(args: readonly string[], cwd: string = root): Promise<void> 
     : run("npm", all, cwd);
 }
 
+async function install(specifier: string): Promise<void> {
+  console.log(`Installing ${specifier} into .runtimes/`);
+  await Deno.mkdir(`${root}.runtimes`, { recursive: true });
+  await npm([
+    "install",
+    "--save", // otherwise the next install would prune this package
+    "--force", // on Arm, either npm or Deno may be an emulated x64 build
+    "--loglevel=error",
+    "--prefix=.",
+    specifier,
+  ], `${root}.runtimes`);
+}
+
+/** Returns the path of the Deno that runs `deno publish`, installing it if necessary. */
+export async function publishingDeno(): Promise<string> {
+  const [one] = runtimePackages("deno", process);
+  if (one === undefined) return Deno.execPath();
+  const alias = `deno-${PUBLISHING_DENO}`;
+  const path = `${root}.runtimes/node_modules/${alias}/${one.executable}`;
+  if (await versionOf(path) === undefined) {
+    await install(`${alias}@npm:${one.name}@${PUBLISHING_DENO}`);
+  }
+  return path;
+}
+
 /** Returns the path of a supported version of a runtime, installing it if necessary. */
 export async function runtime(name: RuntimeName): Promise<string> {
   if (name === "deno") return Deno.execPath();
@@ -85,16 +116,7 @@ export async function runtime(name: RuntimeName): Promise<string> {
   for (const { name: packageName, major, executable } of runtimePackages(name, process)) {
     const path = `${root}.runtimes/node_modules/${packageName}/${executable}`;
     if (isRecent(await versionOf(path), oldest)) return path;
-    console.log(`Installing ${packageName}@${major} into .runtimes/`);
-    await Deno.mkdir(`${root}.runtimes`, { recursive: true });
-    await npm([
-      "install",
-      "--save", // otherwise the next install would prune this package
-      "--force", // on Arm, either npm or Deno may be an emulated x64 build
-      "--loglevel=error",
-      "--prefix=.",
-      `${packageName}@${major}`,
-    ], `${root}.runtimes`);
+    await install(`${packageName}@${major}`);
     if (isRecent(await versionOf(path), oldest)) return path;
   }
   throw new Error(
@@ -141,5 +163,6 @@ export const rootFolder: string = root;
 
 if (import.meta.main) {
   for (const name of ["bun", "node"] as const) console.log(name, await runtime(name));
+  await publishingDeno();
   await packages();
 }

@@ -10,7 +10,7 @@ import { cpSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { assertEquals, assertMatch } from "@std/assert";
 import { freePorts } from "../../tests/_free_ports.ts";
 import { copyPackage, manifest } from "../package_copy.ts";
-import { rootFolder } from "../runtimes.ts";
+import { publishingDeno, rootFolder } from "../runtimes.ts";
 import { Project, until } from "../tools/project.ts";
 import { withThread } from "../tools/thread.ts";
 import { help } from "../usage.ts";
@@ -42,8 +42,9 @@ const program = (containing: string): string =>
 async function publish(): Promise<void> {
   // The dry run of `deno task ok` checks the types.
   const flags = ["--token=none", "--no-provenance", "--allow-dirty", "--no-check"];
+  const publisher = await publishingDeno();
   const upload = (folder: string): Promise<string> =>
-    run(DENO, "publish", ...flags, `--config=${folder}/deno.json`);
+    run(publisher, "publish", ...flags, `--config=${folder}/deno.json`);
   for (const link of links) {
     const folder = `${tempDir}/${link}`;
     cpSync(`${rootFolder}${link}/mod.ts`, `${folder}/mod.ts`);
