@@ -1,7 +1,7 @@
 // @ts-nocheck: test code
 import { describe, it } from "node:test";
 import { assert, assertEquals, assertStringIncludes, assertThrows } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { needs } from "../tests/_needs.ts";
 import { parseIp } from "../kit/pure/ip.ts";
 import { firstAddress } from "./first_address.ts";
@@ -105,7 +105,7 @@ describe("firstAddress()", () => {
     assertEquals(error.candidates, [{ source: "interfaces", reason: "there are none" }]);
   });
 
-  it("selects the best-ranked address, and never loopback", () => {
+  it("selects the best-ranked address, and never loopback", async () => {
     const rank = (text: string) => {
       const ip = parseIp(text);
       assert(ip !== undefined);
@@ -122,7 +122,7 @@ describe("firstAddress()", () => {
       octet.map((last) => `fe80::${last.toString(16)}`),
     );
     const usable = (text: string) => !text.startsWith("127.") && text !== "::1";
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(fc.array(address, { maxLength: 4 }), { maxLength: 4 }), (lists) => {
         const interfaces = lists.map((addresses, at) => ({ name: `if${at}`, addresses }));
         const candidates = lists.flat().filter(usable);

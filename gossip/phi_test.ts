@@ -1,6 +1,6 @@
 // @ts-nocheck: test code
 import { assert, assertEquals, assertThrows } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, it } from "node:test";
 import { PhiEstimator, type PhiOptions } from "./phi.ts";
 
@@ -124,7 +124,7 @@ describe("PhiEstimator", () => {
     assertThrows(() => peer.assume(1, 0), RangeError, "'weight'");
   });
 
-  it("matches the reference estimator for any clock behaviour", () => {
+  it("matches the reference estimator for any clock behaviour", async () => {
     const instant = fc.oneof(
       fc.integer({ min: -1000, max: 100_000 }),
       fc.constantFrom(0, 1e9, 1e12, 0.001, 123.456),
@@ -135,7 +135,7 @@ describe("PhiEstimator", () => {
       fc.record({ type: fc.constant("restart" as const), now: fc.constant(0) }),
       fc.record({ type: fc.constant("assumed" as const), now: fc.integer({ min: 1, max: 9999 }) }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(operation, { maxLength: 300 }), (operations) => {
         const options = { ...DEFAULTS, windowSize: 7 };
         const peer = new PhiEstimator(options, 0);

@@ -1,6 +1,6 @@
 // @ts-nocheck: test code
 import { assert, assertEquals, assertThrows } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, it } from "node:test";
 import { checkTags, decodeTags, encodeTags } from "./tags.ts";
 
@@ -11,12 +11,12 @@ const text = fc.oneof(
 );
 
 describe("tags", () => {
-  it("survive encoding, which does not depend on the order of the keys", () => {
+  it("survive encoding, which does not depend on the order of the keys", async () => {
     const entries = fc.uniqueArray(fc.tuple(text, text), {
       maxLength: 6,
       selector: ([key]) => key,
     });
-    fc.assert(
+    await fc.assert(
       fc.property(entries, (entries) => {
         const json = encodeTags(checkTags("test", Object.fromEntries(entries)));
         assert(json.isWellFormed());
@@ -27,8 +27,8 @@ describe("tags", () => {
     );
   });
 
-  it("decode to frozen strings or to nothing, whatever a peer sends", () => {
-    fc.assert(
+  it("decode to frozen strings or to nothing, whatever a peer sends", async () => {
+    await fc.assert(
       fc.property(fc.oneof(fc.json(), fc.string()), (json) => {
         const tags = decodeTags(json);
         if (tags === undefined) return;

@@ -1,7 +1,7 @@
 // @ts-nocheck: test code
 import { describe, it } from "node:test";
 import { assertEquals, assertThrows } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { addressEntries, addressTexts, readAddress } from "./addresses.ts";
 import { hostPort } from "./pure/ip.ts";
 import { decodeText } from "./text.ts";
@@ -56,7 +56,7 @@ describe("addressEntries()", () => {
     for (const nobody of ["[]", "", "# nobody", "[\n]"]) assertEquals(addressEntries(nobody), []);
   });
 
-  it("reads any mix of address families, with or without brackets and quotes", () => {
+  it("reads any mix of address families, with or without brackets and quotes", async () => {
     const address = fc.constantFrom("a:1", "db:80", "10.0.0.1:2", "[::1]:3", "[fd00::a]:4", "cafe");
     const list = fc.array(address, { minLength: 1 });
     const form = fc.constantFrom("_", "[_]", "[ _ ]", '"_"', "'[_]'", "# seeds\n[_]\r\n");
@@ -68,7 +68,7 @@ describe("addressEntries()", () => {
         assertEquals(read(form.replace("_", list.join(gap))), list);
       },
     );
-    fc.assert(law, { seed: 1, numRuns: 500 });
+    await fc.assert(law, { seed: 1, numRuns: 500 });
     assertThrows(() => addressEntries("[a:1, [::1]:2"), SyntaxError, "must end with ]");
   });
 

@@ -14,7 +14,8 @@ export function callGuarded(callback: () => unknown, onError: (error: unknown) =
   }
 }
 
-type Listener = EventListener | EventListenerObject;
+/** On Deno, `@types/node` gives `EventListener` a second signature, whose `Event` is not Deno's. */
+type Listener = ((event: Event) => unknown) | { handleEvent(event: Event): unknown };
 
 /** Guards every listener that is added to `target` from now on. A `try` around `dispatchEvent()` would not see their errors. */
 export function guardListeners(
@@ -22,7 +23,7 @@ export function guardListeners(
   onError: (error: unknown, type: string) => void,
 ): void {
   // One wrapper per listener preserves deduplication and removal.
-  const wrappers = new WeakMap<Listener, EventListener>();
+  const wrappers = new WeakMap<Listener, Listener>();
   const wrap = (listener: Listener): Listener => {
     if (Object(listener) !== listener) return listener; // the runtime ignores or rejects it
     const wrapper = wrappers.get(listener) ?? ((event: Event) =>
@@ -42,7 +43,7 @@ export function guardListeners(
       configurable: true,
       writable: true,
       value: (type: string, listener: Listener, options?: boolean | AddEventListenerOptions) =>
-        inherited(type, map(listener), options),
+        inherited(type, map(listener) as EventListener, options),
     });
   };
   override("addEventListener", wrap);

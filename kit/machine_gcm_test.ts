@@ -2,7 +2,7 @@
 import { describe, it } from "node:test";
 import { assertEquals, assertThrows } from "@std/assert";
 import { gcm } from "@noble/ciphers/aes.js";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { assembledOpen, assembledSeal, open, seal } from "./machine_gcm.ts";
 
 const bytes = (least: number, most: number = least) =>
@@ -14,8 +14,8 @@ const options = fc.record({
 });
 
 describe("AES-GCM", () => {
-  it("matches another implementation, natively and in the fallback, and decrypts", () => {
-    fc.assert(fc.property(options, bytes(0, 70), (given, message) => {
+  it("matches another implementation, natively and in the fallback, and decrypts", async () => {
+    await fc.assert(fc.property(options, bytes(0, 70), (given, message) => {
       const expected = gcm(given.key, given.nonce, given.associatedData).encrypt(message);
       assertEquals(seal(message, given), expected);
       assertEquals(assembledSeal(message, given), expected);
@@ -24,8 +24,8 @@ describe("AES-GCM", () => {
     }));
   });
 
-  it("rejects a flipped bit and different associated data", () => {
-    fc.assert(fc.property(options, bytes(0, 40), fc.nat(), (given, message, bit) => {
+  it("rejects a flipped bit and different associated data", async () => {
+    await fc.assert(fc.property(options, bytes(0, 40), fc.nat(), (given, message, bit) => {
       const sealed = seal(message, given);
       const associatedData = Uint8Array.of(...given.associatedData, 0);
       const forged = sealed.slice();

@@ -12,7 +12,7 @@ interface Runtime {
 export function nodeCrypto(): typeof import("node:crypto") {
   const found = (globalThis as unknown as Runtime).process.getBuiltinModule?.("node:crypto");
   if (found === undefined) {
-    throw new Error("Cannot use keys as the runtime must be Node 22.3 or newer, Bun or Deno 2");
+    throw new Error("Cannot use keys as the runtime must be Node 26 or newer, Bun or Deno 2");
   }
   return found as typeof import("node:crypto");
 }

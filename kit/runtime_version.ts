@@ -1,9 +1,15 @@
-/** The oldest version of each runtime, which `deno task install:check` tests. */
+/** The oldest version of each runtime that is not refused, which `deno task install:check` tests. */
 export const OLDEST_RUNTIMES: Readonly<Record<"Deno" | "Bun" | "Node", string>> = Object.freeze({
   Deno: "2.6",
   Bun: "1.4",
   Node: "22.3",
 });
+
+/**
+ * The version of Node that the package requires. Older ones are not refused down to
+ * {@link OLDEST_RUNTIMES}, so that programs of earlier releases keep running.
+ */
+export const REQUIRED_NODE = "26";
 
 /** The first version of Deno on which every feature works. */
 export const RECOMMENDED_DENO = "2.8.1";
@@ -39,8 +45,9 @@ export function assertSupportedRuntime(
   const oldest = OLDEST_RUNTIMES[name];
   const version = versions[name.toLowerCase()];
   if (version === undefined || !(rankOf(version) < rankOf(oldest))) return;
+  const required = name === "Node" ? REQUIRED_NODE : oldest;
   throw new Error(
-    `Cannot ${action} as @ck/cluster needs ${name} ${oldest} or later: current version is ${version}`,
+    `Cannot ${action} as @ck/cluster needs ${name} ${required} or later: current version is ${version}`,
   );
 }
 

@@ -1,7 +1,7 @@
 // @ts-nocheck: test code
 import { describe, it } from "node:test";
 import { assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { Counter, Gauge, Histogram, Registry, Summary } from "prom-client";
 import { OwnRegistry } from "./_own_registry.ts";
 import { plainMetric } from "./_plain_metric.ts";
@@ -37,7 +37,7 @@ describe("the default registry", () => {
         samples: fc.array(fc.tuple(labels, value)),
       });
       await fc.assert(
-        fc.asyncProperty(fc.array(metric, { minLength: 1 }), labels, async (metrics, defaults) => {
+        fc.property(fc.array(metric, { minLength: 1 }), labels, async (metrics, defaults) => {
           const both = registries(contentType);
           for (const registry of both) {
             registry.setDefaultLabels(defaults);

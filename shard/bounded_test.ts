@@ -1,6 +1,6 @@
 // @ts-nocheck: test code
 import { assert, assertEquals, assertLess, assertLessOrEqual, assertThrows } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, it } from "node:test";
 import { bounded, NotEnoughNodesError, ring } from "./mod.ts";
 
@@ -18,8 +18,8 @@ describe("bounded()", () => {
     assertEquals([...placement.assign(both).owners], [...placement.assign(both.reverse()).owners]);
   });
 
-  it("bounded().assign() keeps every load within ⌈factor · keys · weight / weights⌉", () => {
-    fc.assert(
+  it("bounded().assign() keeps every load within ⌈factor · keys · weight / weights⌉", async () => {
+    await fc.assert(
       fc.property(
         fc.integer({ min: 1, max: 20 }),
         fc.integer({ min: 0, max: 300 }),

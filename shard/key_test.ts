@@ -1,6 +1,6 @@
 // @ts-nocheck: test code
 import { assertEquals, assertNotEquals, assertStrictEquals, assertThrows } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, it } from "node:test";
 import { naiveXxh64, utf8 } from "./_harness_naive.ts";
 import { keyBuilder, stringKey } from "./key.ts";
@@ -11,8 +11,8 @@ import { ring } from "./ring.ts";
 const SEED = 20260102;
 
 describe("stringKey()", () => {
-  it("stringKey() equals the hash of any string's UTF-8 bytes, including lone surrogates", () => {
-    fc.assert(
+  it("stringKey() equals the hash of any string's UTF-8 bytes, including lone surrogates", async () => {
+    await fc.assert(
       fc.property(fc.string({ unit: "binary", maxLength: 100 }), (text) => {
         assertEquals(stringKey(text), naiveXxh64(utf8(text)));
       }),
@@ -91,8 +91,8 @@ describe("stringKey()", () => {
 });
 
 describe("keyBuilder()", () => {
-  it("keyBuilder().key() equals stringKey() at any chunk boundaries", () => {
-    fc.assert(
+  it("keyBuilder().key() equals stringKey() at any chunk boundaries", async () => {
+    await fc.assert(
       fc.property(fc.array(fc.string({ unit: "grapheme", maxLength: 50 })), (chunks) => {
         const builder = keyBuilder();
         chunks.forEach((chunk, i) => builder.write(i % 2 === 0 ? chunk : utf8(chunk)));

@@ -6,7 +6,7 @@ import {
   assertStrictEquals,
   assertThrows,
 } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, it } from "node:test";
 import {
   compareBytes,
@@ -68,8 +68,8 @@ describe("optimised equals naive", () => {
   const asKey = (sought: bigint | string) =>
     typeof sought === "string" ? stringKey(sought) : sought;
 
-  it("ring().owners() equals a sort of all tokens and a walk", () => {
-    fc.assert(
+  it("ring().owners() equals a sort of all tokens and a walk", async () => {
+    await fc.assert(
       fc.property(names, keys, (nodes, lookups) => {
         const placement = ring({ tokens: 7 }).place(nodes);
         const tokens = naiveTokens(nodes, 7);
@@ -125,8 +125,8 @@ describe("optimised equals naive", () => {
     }
   });
 
-  it("rendezvous().owners() equals a sort of all scores", () => {
-    fc.assert(
+  it("rendezvous().owners() equals a sort of all scores", async () => {
+    await fc.assert(
       fc.property(names, keys, (nodes, lookups) => {
         const placement = rendezvous().place(nodes);
         for (const sought of lookups) {
@@ -142,8 +142,8 @@ describe("optimised equals naive", () => {
     );
   });
 
-  it("multiprobe().owners() equals a search of all tokens for each probe", () => {
-    fc.assert(
+  it("multiprobe().owners() equals a search of all tokens for each probe", async () => {
+    await fc.assert(
       fc.property(names, keys, (nodes, lookups) => {
         const placement = multiprobe().place(nodes);
         for (const sought of lookups) {
@@ -163,8 +163,8 @@ describe("properties of every algorithm", () => {
   for (const algorithm of algorithms) {
     const called = `${algorithm.name}()`;
 
-    it(`${called} order and duplicates of nodes do not matter`, () => {
-      fc.assert(
+    it(`${called} order and duplicates of nodes do not matter`, async () => {
+      await fc.assert(
         fc.property(names, keys, (nodes, lookups) => {
           const a = algorithm.place(nodes);
           const b = algorithm.place([...nodes, ...nodes].reverse());
@@ -176,8 +176,8 @@ describe("properties of every algorithm", () => {
       );
     });
 
-    it(`${called} owners are distinct nodes, and fewer owners are a prefix of more`, () => {
-      fc.assert(
+    it(`${called} owners are distinct nodes, and fewer owners are a prefix of more`, async () => {
+      await fc.assert(
         fc.property(names, keys, (nodes, lookups) => {
           const placement = algorithm.place(nodes);
           for (const sought of lookups) {
@@ -194,8 +194,8 @@ describe("properties of every algorithm", () => {
       );
     });
 
-    it(`${called} a derived placement equals a fresh one, and the original is unchanged`, () => {
-      fc.assert(
+    it(`${called} a derived placement equals a fresh one, and the original is unchanged`, async () => {
+      await fc.assert(
         fc.property(names, fc.array(fc.tuple(fc.boolean(), name), { maxLength: 12 }), keys, (
           nodes,
           changes,
@@ -224,8 +224,8 @@ describe("properties of every algorithm", () => {
       );
     });
 
-    it(`${called} project() maps the same owners to caller-defined values`, () => {
-      fc.assert(
+    it(`${called} project() maps the same owners to caller-defined values`, async () => {
+      await fc.assert(
         fc.property(names, keys, (nodes, lookups) => {
           const placement = algorithm.place(nodes);
           const values = new Map(placement.nodes.map((node) => [node, { node }]));
@@ -241,11 +241,11 @@ describe("properties of every algorithm", () => {
       );
     });
 
-    it(`${called} spreadZones uses every zone as evenly as its size allows`, () => {
-      fc.assert(
+    it(`${called} spreadZones uses every zone as evenly as its size allows`, async () => {
+      await fc.assert(
         fc.property(
           fc.uniqueArray(name, { minLength: 1, maxLength: 16 }),
-          fc.infiniteStream(fc.constantFrom("east", "west", "north", undefined)),
+          fc.iterator(fc.constantFrom("east", "west", "north", undefined), { minLength: Infinity }),
           keys,
           (nodes, zones, lookups) => {
             const zoneOf = new Map<string, string>();

@@ -7,7 +7,7 @@ import {
   assertLessOrEqual,
   assertStringIncludes,
 } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, it } from "node:test";
 import { type Algorithm, jump, maglev, multiprobe, rendezvous, ring } from "./mod.ts";
 
@@ -42,8 +42,8 @@ describe("minimal movement", () => {
   });
 
   for (const algorithm of [ring({ tokens: 64 }), rendezvous()]) {
-    it(`${algorithm.name}() moves keys only to an added node or from a removed one`, () => {
-      fc.assert(
+    it(`${algorithm.name}() moves keys only to an added node or from a removed one`, async () => {
+      await fc.assert(
         fc.property(clusters, (nodes) => {
           const [changed] = nodes;
           const full = algorithm.place(nodes);
@@ -63,8 +63,8 @@ describe("minimal movement", () => {
       );
     });
 
-    it(`${algorithm.name}() promotes the next owner when a node of any rank is removed`, () => {
-      fc.assert(
+    it(`${algorithm.name}() promotes the next owner when a node of any rank is removed`, async () => {
+      await fc.assert(
         fc.property(clusters, (nodes) => {
           const full = algorithm.place(nodes);
           for (const node of full.nodes) {
@@ -82,8 +82,8 @@ describe("minimal movement", () => {
     });
   }
 
-  it("multiprobe() a key moves only to a node that joins", () => {
-    fc.assert(
+  it("multiprobe() a key moves only to a node that joins", async () => {
+    await fc.assert(
       fc.property(clusters, (nodes) => {
         const [changed] = nodes;
         const full = multiprobe().place(nodes);

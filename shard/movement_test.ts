@@ -1,6 +1,6 @@
 // @ts-nocheck: test code
 import { assert, assertAlmostEquals, assertEquals, assertLess, assertThrows } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, it } from "node:test";
 import { naiveRingOwners, naiveTokens } from "./_harness_naive.ts";
 import { fnv1a, jump, movement, murmur3, rendezvous, ring } from "./mod.ts";
@@ -30,8 +30,8 @@ function naiveMovement(before: string[], after: string[], tokens: number): Map<s
 }
 
 describe("movement()", () => {
-  it("movement() of rings is the exact sum of arcs, between the right nodes", () => {
-    fc.assert(
+  it("movement() of rings is the exact sum of arcs, between the right nodes", async () => {
+    await fc.assert(
       fc.property(sets, sets, (before, after) => {
         const algorithm = ring({ tokens: 5 });
         const { flows, share, exact, standardError } = movement(

@@ -1,6 +1,6 @@
 // @ts-nocheck: test code
 import { assert, assertEquals, assertStrictEquals, assertThrows } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, it } from "node:test";
 import {
   multiprobe,
@@ -75,9 +75,9 @@ describe("sharder()", () => {
     }
   });
 
-  it("sharder().withPeers() equals a fresh sharder, regardless of history", () => {
+  it("sharder().withPeers() equals a fresh sharder, regardless of history", async () => {
     for (const algorithm of [ring({ tokens: 16 }), rendezvous(), multiprobe()]) {
-      fc.assert(
+      await fc.assert(
         fc.property(fc.array(peers, { minLength: 2, maxLength: 6 }), (steps) => {
           let owners = sharder(algorithm);
           for (const step of steps) {
@@ -104,7 +104,7 @@ describe("sharder()", () => {
     }
   });
 
-  it("sharder().withPeers() equals a fresh sharder after 80 changes, including weights and zones", () => {
+  it("sharder().withPeers() equals a fresh sharder after 80 changes, including weights and zones", async () => {
     const change = fc.record({
       name: fc.stringMatching(/^[a-l]$/),
       what: fc.constantFrom<PeerState | "leave" | "twice">(
@@ -118,7 +118,7 @@ describe("sharder()", () => {
       weight: fc.constantFrom(0.5, 1, 2),
     });
     for (const algorithm of [ring({ tokens: 16 }), rendezvous()]) {
-      fc.assert(
+      await fc.assert(
         fc.property(fc.array(change, { minLength: 80, maxLength: 80 }), (changes) => {
           const options = {
             describe: ({ name, addr }: Peer) => ({

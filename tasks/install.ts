@@ -229,7 +229,7 @@ async function withNpm({ file, url }: Packages): Promise<void> {
   if (
     await step(
       "npm, optional peers",
-      ["npm", "install", file, hono, "@types/node@24", ...Object.values(PEERS)],
+      ["npm", "install", file, hono, "@types/node@26", ...Object.values(PEERS)],
       peers,
     )
   ) {

@@ -4,7 +4,7 @@
  * @module
  */
 import process from "node:process";
-import { OLDEST_RUNTIMES } from "../kit/runtime_version.ts";
+import { OLDEST_RUNTIMES, REQUIRED_NODE } from "../kit/runtime_version.ts";
 import { runtimePackages } from "./runtime_packages.ts";
 import { rootFolder, runtime, type RuntimeName } from "./runtimes.ts";
 
@@ -33,10 +33,11 @@ export async function withOtherHosts({ step, project }: Steps, tarball: string):
       process,
     )[0]!;
     const oldest = OLDEST_RUNTIMES[name];
+    const required = name === "Node" ? REQUIRED_NODE : oldest;
     for (
       const [version, program, expected] of [
         [`${oldest}.0`, "mounted.mjs", "it works"],
-        [TOO_OLD[name], "refused.mjs", `needs ${name} ${oldest} or later`],
+        [TOO_OLD[name], "refused.mjs", `needs ${name} ${required} or later`],
       ] as const
     ) {
       const home = await project(`${name} ${version}`, {});

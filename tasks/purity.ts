@@ -11,6 +11,8 @@
  * and a member's health see.
  *
  * `purity/timing` forbids them to multiply or divide a member's lease outside `timing.ts`.
+ *
+ * `purity/property` requires tests to await `fc.assert()`, or they would end before it fails.
  */
 
 const TEST = "(?!.*(_test|_bench|_harness\\w*|_conformance)\\.ts$)[^]*\\.ts$";
@@ -152,6 +154,18 @@ const plugin: Deno.lint.Plugin = {
           });
         };
         return { BinaryExpression: check, AssignmentExpression: check };
+      },
+    },
+    property: {
+      create(context) {
+        return {
+          "CallExpression[callee.object.name='fc'][callee.property.name='assert']"(
+            node: Deno.lint.CallExpression,
+          ) {
+            if (node.parent.type === "AwaitExpression") return;
+            context.report({ node, message: "Await the result of fc.assert()" });
+          },
+        };
       },
     },
     assert: {

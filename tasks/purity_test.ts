@@ -31,6 +31,15 @@ if ("Deno" in globalThis) {
     });
   });
 
+  describe("a property", () => {
+    it("is refused unless it is awaited", () => {
+      for (const source of ["fc.assert(law);", "const check = () => fc.assert(law);"]) {
+        assertEquals(broken("shard/x_test.ts", source), ["purity/property"]);
+      }
+      assertEquals(broken("shard/x_test.ts", "await fc.assert(law);"), []);
+    });
+  });
+
   describe("an import of the dashboard by a core", () => {
     it("is refused, unless it is of the dashboard's own core", () => {
       const rulesOf = (path) =>

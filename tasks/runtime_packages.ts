@@ -42,8 +42,7 @@ export function runtimePackages(
       ));
     case "node": {
       const system = isWindows ? "win" : platform === "darwin" && isArm ? "bin-darwin" : platform;
-      // The package for Windows on Arm has no version 24.
-      return [{ name: `node-${system}-${arch}`, major: isWindows && isArm ? 26 : 24, executable }];
+      return [{ name: `node-${system}-${arch}`, major: 26, executable }];
     }
   }
 }

@@ -1,7 +1,7 @@
 // @ts-nocheck: test code
 import { describe, it } from "node:test";
 import { assertEquals } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { PacketQueue } from "./_packet_queue.ts";
 
 const bytes = (value: number, length = 1) => new Uint8Array(length).fill(value);
@@ -51,7 +51,7 @@ class NaiveQueue {
 }
 
 describe("PacketQueue", () => {
-  it("push() and take() agree with an array", () => {
+  it("push() and take() agree with an array", async () => {
     const operation = fc.record({
       type: fc.constantFrom("push", "push", "push", "take"),
       to: fc.constantFrom("a", "b", "c"),
@@ -59,7 +59,7 @@ describe("PacketQueue", () => {
       length: fc.nat(40),
       value: fc.nat(255),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(operation, { maxLength: 80 }), (operations) => {
         const queue = new PacketQueue({ maxPackets: 8, maxBytes: 120 });
         const naive = new NaiveQueue(8, 120);

@@ -1,7 +1,7 @@
 // @ts-nocheck: test code
 import { assert, assertEquals, assertThrows } from "@std/assert";
 import { decodeHex, encodeHex } from "@std/encoding";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, it } from "node:test";
 import { encodeFrame, FrameReader } from "./frame.ts";
 
@@ -108,8 +108,8 @@ describe("FrameReader", () => {
     assertEquals(payload, Uint8Array.of(1));
   });
 
-  it("push() is independent of chunk boundaries", () => {
-    fc.assert(
+  it("push() is independent of chunk boundaries", async () => {
+    await fc.assert(
       fc.property(
         fc.array(fc.uint8Array({ maxLength: 300 }), { maxLength: 8 }),
         fc.array(fc.nat({ max: 40 }), { minLength: 1, maxLength: 20 }),

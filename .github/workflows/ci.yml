@@ -19,7 +19,7 @@ jobs:
     timeout-minutes: 60
     # .ci/run installs Debian's packages as root, and its jobs create namespaces.
     container:
-      image: node:24-bookworm
+      image: node:26-bookworm
       options: --privileged --init
     steps:
       - uses: actions/checkout@v5
@@ -28,7 +28,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-go@v6
         with:
-          go-version: stable
+          go-version: "1.27"
           cache: false
       - name: Let root use the runner's checkout
         run: chown -R root:root "$GITHUB_WORKSPACE" "$HOME"
@@ -53,7 +53,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v5
         with:
-          node-version: 24
+          node-version: 26
       - run: npx -y deno@2 task test
         env:
           CI: "" # otherwise a test fails if an outside program, such as etcd, is missing

@@ -1,6 +1,6 @@
 // @ts-nocheck: test code
 import { assert, assertEquals } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, it } from "node:test";
 import { settled } from "../http/_harness.ts";
 import { changeBetween, type TopologyMessage } from "../member/routing/topology.ts";
@@ -38,7 +38,7 @@ describe("views on their way to a client", () => {
   it("arrive as they were, whichever are skipped and wherever the stream is cut", async () => {
     const views = await history();
     await fc.assert(
-      fc.asyncProperty(fc.subarray(views), fc.integer({ min: 7, max: 999 }), async (some, size) => {
+      fc.property(fc.subarray(views), fc.integer({ min: 7, max: 999 }), async (some, size) => {
         const bytes = new TextEncoder().encode(
           some.map((view, i) => `data: ${JSON.stringify(received(some[i - 1], view))}\n\n`).join(
             "",
@@ -63,7 +63,7 @@ describe("views on their way to a client", () => {
   });
 
   it("the cache keeps the newest view, or without consensus the last one under an increasing version", async () => {
-    fc.assert(
+    await fc.assert(
       fc.property(fc.shuffledSubarray(await history()), fc.boolean(), (views, agreed) => {
         const cache = new Cache("x");
         for (const view of views) {
@@ -81,7 +81,7 @@ describe("views on their way to a client", () => {
 
   it("an arbitrarily corrupted message is rejected or yields a valid view", async () => {
     const view = (await history()).at(-9)!;
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.array(fc.nat(), { minLength: 1, maxLength: 4 }),
         fc.jsonValue({ maxDepth: 1 }),

@@ -1,6 +1,6 @@
 // @ts-nocheck: test code
 import { assert, assertEquals } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, it } from "node:test";
 import { ANNOUNCEMENT, COMMAND, IDENTITY, MESSAGES, STATE } from "./codec.ts";
 import { randomHistory } from "./core/_harness.ts";
@@ -122,9 +122,9 @@ describe("the control plane's codec", () => {
     }
   });
 
-  it("round-trips the commands and states of any history, and stores no standard name", () => {
+  it("round-trips the commands and states of any history, and stores no standard name", async () => {
     const standard = /"(inSync|lagging|epochs?|minInSync|recovering|\w+(Version|Generation|Id))"/;
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(), (seed) => {
         for (const { command, state } of randomHistory(seed)) {
           for (const [codec, value] of [[COMMAND, command], [STATE, state]]) {
@@ -138,14 +138,14 @@ describe("the control plane's codec", () => {
     );
   });
 
-  it("writes back malformed input as it came, without throwing or modifying it", () => {
+  it("writes back malformed input as it came, without throwing or modifying it", async () => {
     const names = VECTORS.flatMap(({ standard, stored }) => (standard + stored).match(/[\w-]+/g));
     const name = fc.oneof(
       fc.constantFrom(...new Set(names)),
       fc.constantFrom("__proto__", "constructor"),
     );
     const junk = fc.oneof(name, fc.jsonValue({ maxDepth: 2 }));
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.constantFrom(...VECTORS),
         fc.nat(),

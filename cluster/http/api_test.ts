@@ -1,6 +1,6 @@
 // @ts-nocheck: test code
 import { assert, assertEquals, assertThrows } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { Hono } from "hono";
 import { describe, it } from "node:test";
 import { isThreaded } from "../../tests/support/mode.ts";
@@ -207,7 +207,7 @@ describe("cluster.api()", () => {
     }
     const text = fc.oneof(fc.string(), fc.string({ unit: "binary" }), fc.integer().map(String));
     await fc.assert(
-      fc.asyncProperty(fc.constantFrom(...Object.keys(READS)), text, async (path, one) => {
+      fc.property(fc.constantFrom(...Object.keys(READS)), text, async (path, one) => {
         assert(
           [200, 400].includes(
             (await ask(api, `${path}?key=%${one}&limit=${one}&offset=${one}`)).status,

@@ -38,13 +38,15 @@ function listen(): () => void {
     process.on("exit", onExit);
     return () => process.off("exit", onExit);
   }
-  const onError = ({ defaultPrevented }: Event) => {
+  const onError = (defaultPrevented: boolean) => {
     if (!defaultPrevented && process.listenerCount("uncaughtException") === 0) notify(false);
   };
   const remove = () => ERROR_EVENTS.forEach((type) => removeEventListener(type, onEvent));
   // The listeners of `process` get a rejection after those of the global scope.
-  const onEvent = (event: Event) => {
-    if (event.type === "error" || process.listenerCount("unhandledRejection") === 0) onError(event);
+  const onEvent = ({ type, defaultPrevented }: Pick<Event, "type" | "defaultPrevented">) => {
+    if (type === "error" || process.listenerCount("unhandledRejection") === 0) {
+      onError(defaultPrevented);
+    }
   };
   // Only the last listener sees whether the program has handled an error.
   const reorder = timers.setInterval(() => {

@@ -1,6 +1,6 @@
 // @ts-nocheck: test code
 import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, it } from "node:test";
 import { runInNewContext } from "node:vm";
 import { encodeData } from "../services/queues/caller/data.ts";
@@ -49,7 +49,7 @@ const row = (more) => new Row({ at: new Date(5), price: new Decimal("19.90"), ..
 const STORED = { at: new Date(5), price: "19.90" };
 
 describe("class instances in values", () => {
-  it("are encoded as queues encode them, and converted alike without encoding", () => {
+  it("are encoded as queues encode them, and converted alike without encoding", async () => {
     const { value } = fc.letrec((tie) => ({
       value: fc.oneof(
         { maxDepth: 4 },
@@ -65,7 +65,7 @@ describe("class instances in values", () => {
         ),
       ),
     }));
-    fc.assert(fc.property(value, (sent) => {
+    await fc.assert(fc.property(value, (sent) => {
       const form = deepStoredFormOf(sent);
       assertEquals(encode(sent), encodeData(sent));
       assertEquals(encodeValue(form, READERS), encode(sent));

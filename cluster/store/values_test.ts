@@ -1,6 +1,6 @@
 // @ts-nocheck: test code
 import { assert, assertEquals, assertMatch, assertThrows } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { Buffer } from "node:buffer";
 import { describe, it } from "node:test";
 import { runInNewContext } from "node:vm";
@@ -35,7 +35,7 @@ describe("values", () => {
         }),
       ),
     }));
-    fc.assert(
+    await fc.assert(
       fc.property(value, (sent) => assertEquals(decodeValue(encodeValue(sent, readers)), sent)),
       { seed: 1, numRuns: 300 },
     );
@@ -74,8 +74,8 @@ describe("values", () => {
     }
   });
 
-  it("fit a limit of exactly their length, and are written as JSON writes them", () => {
-    fc.assert(
+  it("fit a limit of exactly their length, and are written as JSON writes them", async () => {
+    await fc.assert(
       fc.property(
         fc.jsonValue({ maxDepth: 3, stringUnit: fc.constantFrom("a", "\0", "\\", "\ud800", "é") }),
         (json) => {

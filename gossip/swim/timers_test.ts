@@ -1,6 +1,6 @@
 // @ts-nocheck: test code
 import { assertEquals } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, it } from "node:test";
 import { type Timer, TimerQueue } from "./timers.ts";
 
@@ -26,13 +26,13 @@ describe("TimerQueue", () => {
     assertEquals([fired, queue.deadline], [[1, 2], Infinity]);
   });
 
-  it("deadline never shows a cancelled timer, in any order of calls", () => {
+  it("deadline never shows a cancelled timer, in any order of calls", async () => {
     const action = fc.oneof(
       fc.record({ set: fc.integer({ min: 0, max: 50 }) }),
       fc.record({ cancel: fc.nat({ max: 60 }) }),
       fc.record({ run: fc.integer({ min: 0, max: 50 }) }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(action, { maxLength: 300 }), (actions) => {
         const queue = new TimerQueue();
         const all: { timer: Timer; live: boolean }[] = [];

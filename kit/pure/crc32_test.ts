@@ -1,7 +1,7 @@
 // @ts-nocheck: test code
 import { describe, it } from "node:test";
 import { assertEquals } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { crc32, crc32c } from "./crc32.ts";
 
 const text = (s: string) => new TextEncoder().encode(s);
@@ -25,8 +25,8 @@ describe("crc32c() and crc32()", () => {
     assertEquals(crc32c(new Uint8Array()), 0);
   });
 
-  it("equal the definition, whole or in two parts", () => {
-    fc.assert(fc.property(fc.uint8Array({ maxLength: 100 }), fc.nat(100), (bytes, at) => {
+  it("equal the definition, whole or in two parts", async () => {
+    await fc.assert(fc.property(fc.uint8Array({ maxLength: 100 }), fc.nat(100), (bytes, at) => {
       const cut = Math.min(at, bytes.length);
       const c = crc32c(bytes, { start: cut, before: crc32c(bytes, { end: cut }) });
       assertEquals(c, naive(0x82f63b78, bytes));

@@ -1,6 +1,6 @@
 // @ts-nocheck: test code
 import { assert, assertEquals } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, it } from "node:test";
 import { EventHeap, type Scheduled } from "./event_heap.ts";
 
@@ -9,8 +9,8 @@ function drain(heap: EventHeap, until = Infinity): void {
 }
 
 describe("EventHeap", () => {
-  it("take() returns events by time, then by insertion order", () => {
-    fc.assert(
+  it("take() returns events by time, then by insertion order", async () => {
+    await fc.assert(
       fc.property(fc.array(fc.nat(20)), (instants) => {
         const heap = new EventHeap();
         const taken: [number, number][] = [];

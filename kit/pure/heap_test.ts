@@ -1,11 +1,11 @@
 // @ts-nocheck: test code
 import { assertEquals } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { it } from "node:test";
 import { Heap } from "./heap.ts";
 
-it("a heap has the least item first, after any additions and deletions", () => {
-  fc.assert(
+it("a heap has the least item first, after any additions and deletions", async () => {
+  await fc.assert(
     fc.property(fc.array(fc.integer({ min: -30, max: 60 }), { size: "+2" }), (steps) => {
       const heap = new Heap((a, b) => a.value < b.value);
       const items = [];

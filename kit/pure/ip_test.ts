@@ -2,7 +2,7 @@
 import { isIP } from "node:net";
 import { describe, it } from "node:test";
 import { assert, assertEquals } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { hostPort, isUnspecified, parseIp, samePrefix, splitHostPort } from "./ip.ts";
 
 const ip = (text: string) => {
@@ -25,7 +25,7 @@ describe("parseIp()", () => {
     assertEquals(ip("fe80::1%eth0").text, "fe80::1");
   });
 
-  it("tells the families apart as node:net does", () => {
+  it("tells the families apart as node:net does", async () => {
     const word = fc.constantFrom(
       "0",
       "1",
@@ -45,7 +45,7 @@ describe("parseIp()", () => {
       .filter((text) => !/[%[\]]/.test(text))
       // URLs of Bun 1.4.5 refuse `0::0:0:0:1.2.3.4`.
       .filter((text) => !("Bun" in globalThis && /:.*\./.test(text)));
-    fc.assert(
+    await fc.assert(
       fc.property(text, (text) => {
         // A mapped IPv4 address counts as one.
         const expected = /^[0:]*:ffff:/i.test(text) && isIP(text) === 6 ? [4, 6] : [isIP(text)];

@@ -1,6 +1,6 @@
 // @ts-nocheck: test code
 import { assertEquals } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, it } from "node:test";
 import { compareBytes } from "../../shard/_harness_naive.ts";
 import { compareNames, compareNumbered } from "./names.ts";
@@ -55,9 +55,9 @@ describe("compareNumbered()", () => {
     assertEquals(ordered.toReversed().sort(compareNumbered), ordered);
   });
 
-  it("is a total order: antisymmetric and transitive", () => {
+  it("is a total order: antisymmetric and transitive", async () => {
     const name = fc.string({ unit: fc.constantFrom(..."012a-~"), maxLength: 6 });
-    fc.assert(
+    await fc.assert(
       fc.property(name, name, name, (a, b, c) => {
         const sign = (x: string, y: string) => Math.sign(compareNumbered(x, y));
         assertEquals(sign(a, b) + sign(b, a), 0);

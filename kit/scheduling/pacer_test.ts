@@ -2,7 +2,7 @@
 import { describe, it } from "node:test";
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { getEventListeners } from "node:events";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { Pacer } from "./pacer.ts";
 
 const settle = () => new Promise((resolve) => setImmediate(resolve));
@@ -100,7 +100,7 @@ describe("Pacer", () => {
   it("keeps turns short and results in order, whatever the handlers cost", async () => {
     const costs = fc.array(fc.constantFrom(0, 0, 0, 1, 5), { maxLength: 400, size: "max" });
     await fc.assert(
-      fc.asyncProperty(costs, fc.nat(8), async (costs, depth) => {
+      fc.property(costs, fc.nat(8), async (costs, depth) => {
         const own = loop();
         const ran = own.burst(costs, depth);
         assert(Math.max(...await own.run()) <= 25 + 5 * (depth + 2));

@@ -1,6 +1,6 @@
 // @ts-nocheck: test code
 import { describe, it } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { assert, assertEquals } from "@std/assert";
 import { addressOf, names, worlds } from "./_harness_world.ts";
 import { JoinError, StateTransitionError } from "../errors.ts";
@@ -66,7 +66,7 @@ for (const [protocol, world] of worlds) {
   describe(`${protocol}: Node calls with random order, timing and cancellation`, () => {
     it("every call has a permitted outcome, and a stopped node leaks nothing", async () => {
       await fc.assert(
-        fc.asyncProperty(moves, fc.integer({ min: 1, max: 1_000 }), async (script, seed) => {
+        fc.property(moves, fc.integer({ min: 1, max: 1_000 }), async (script, seed) => {
           const { create, clock, during, end } = world(seed);
           const b = create("b");
           await during(b.start([]));

@@ -1,6 +1,6 @@
 // @ts-nocheck: test code
 import { assert, assertEquals } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, it } from "node:test";
 import { brief } from "./rules/_harness.ts";
 import type { Entry } from "./entry.ts";
@@ -73,7 +73,7 @@ describe("RaftLog", () => {
     }
   });
 
-  it("finds the last index at or below a term like a linear scan", () => {
+  it("finds the last index at or below a term like a linear scan", async () => {
     const logs = fc.record({
       offset: fc.nat(3),
       base: fc.nat(2),
@@ -81,7 +81,7 @@ describe("RaftLog", () => {
       index: fc.nat(20),
       term: fc.nat(12),
     });
-    fc.assert(fc.property(logs, ({ offset, base, steps, index, term }) => {
+    await fc.assert(fc.property(logs, ({ offset, base, steps, index, term }) => {
       const begin = { index: offset, term: offset === 0 ? 0 : base + 1 };
       let at = Math.max(1, begin.term);
       const log = logOf(steps.map((step) => at += step), begin);
@@ -156,13 +156,13 @@ describe("RaftLog's durable index", () => {
     assertEquals(log.durable, 10);
   });
 
-  it("never exceeds a model disk under random truncations", () => {
+  it("never exceeds a model disk under random truncations", async () => {
     const action = fc.oneof(
       fc.record({ push: fc.integer({ min: 1, max: 3 }) }),
       fc.record({ truncate: fc.nat(3) }),
       fc.constant("acknowledge" as const),
     );
-    fc.assert(fc.property(fc.array(action, { maxLength: 40 }), (actions) => {
+    await fc.assert(fc.property(fc.array(action, { maxLength: 40 }), (actions) => {
       const log = logOf([]);
       // Each write copies the whole log. Entries are compared by identity.
       const writes: { token: number; log: readonly Entry[] }[] = [];

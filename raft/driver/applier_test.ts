@@ -1,6 +1,6 @@
 // @ts-nocheck: test code
 import { assert, assertEquals } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, it } from "node:test";
 import { setImmediate } from "node:timers";
 import type { Entry } from "../core/entry.ts";
@@ -204,9 +204,9 @@ describe("Applier", () => {
       )
     );
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.array(command, { minLength: 1, maxLength: 30 }),
-        fc.infiniteStream(fc.integer({ min: 1, max: 8 })),
+        fc.iterator(fc.integer({ min: 1, max: 8 }), { minLength: Infinity }),
         async (sessions, batchSizes) => {
           const datas = sessions.map((one) =>
             encodeCommand(bytes(`${one.client}${one.sequence}`), one)
@@ -240,7 +240,7 @@ describe("Applier", () => {
     // Each number is a command. Its `after` is the index before its first occurrence.
     const tries = fc.array(fc.integer({ min: 0, max: 11 }), { maxLength: 60 });
     await fc.assert(
-      fc.asyncProperty(tries, fc.boolean(), async (numbers, restored) => {
+      fc.property(tries, fc.boolean(), async (numbers, restored) => {
         let one = setUp(100, limits);
         one.push("noop");
         await one.nextEvent();

@@ -1,6 +1,6 @@
 // @ts-nocheck: test code
 import { assertEquals } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, it } from "node:test";
 import { ByteReader } from "../wire/byte_reader.ts";
 import { LostResult } from "./lost_result.ts";
@@ -22,8 +22,8 @@ function tableOf(results) {
 }
 
 describe("Sessions", () => {
-  it("restores results and the causes of lost ones", () => {
-    fc.assert(fc.property(results, (results) => {
+  it("restores results and the causes of lost ones", async () => {
+    await fc.assert(fc.property(results, (results) => {
       const [table, restored] = [tableOf(results), new Sessions(jsonResults())];
       restored.restore(table.encode());
       const seen = (table) =>
@@ -35,8 +35,8 @@ describe("Sessions", () => {
     }));
   });
 
-  it("writes a lost result so that format 1 reads an empty one", () => {
-    fc.assert(fc.property(results, (results) => {
+  it("writes a lost result so that format 1 reads an empty one", async () => {
+    await fc.assert(fc.property(results, (results) => {
       const reader = new ByteReader(tableOf(results).encode());
       reader.raw(8 + 4 + 3 + 3 * 8); // up to the only client's records
       const records = new Map();

@@ -1,7 +1,7 @@
 /** The conformance suite for log stores. */
 import { describe, it } from "node:test";
 import { assert, assertEquals, assertRejects } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { ClusterConfig, Entry, HardState, Index, SnapshotMeta, Term } from "../core/entry.ts";
 import type { LogStore, Persist } from "../log_store.ts";
 import { WalCorruptError } from "../storage_error.ts";
@@ -257,9 +257,9 @@ export function logStoreConformance(
         await assertRejects(() => store.persist(persistOf({})), TypeError);
       }));
 
-    it("matches a model through appends, truncations, snapshots, compaction and restarts", () =>
-      fc.assert(
-        fc.asyncProperty(
+    it("matches a model through appends, truncations, snapshots, compaction and restarts", async () =>
+      await fc.assert(
+        fc.property(
           fc.array(fc.tuple(fc.nat(9), fc.nat(1000)), { maxLength: 60 }),
           (acts) =>
             at(async (fixture) => {

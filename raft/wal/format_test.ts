@@ -1,7 +1,7 @@
 // @ts-nocheck: test code
 import { describe, it } from "node:test";
 import { assert, assertEquals, assertThrows } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { Entry } from "../core/entry.ts";
 import { entryAt, persistOf, plain } from "./_conformance.ts";
 import {
@@ -83,8 +83,8 @@ describe("a batch", () => {
     );
   });
 
-  it("round-trips at any buffer offset", () => {
-    fc.assert(fc.property(
+  it("round-trips at any buffer offset", async () => {
+    await fc.assert(fc.property(
       fc.array(fc.tuple(fc.array(other, { maxLength: 2 }), fc.array(entry, { maxLength: 4 }))),
       fc.constantFrom(ieee, castagnoli),
       (batches, checksum) => {
@@ -133,8 +133,8 @@ describe("a batch", () => {
 });
 
 describe("readRecord()", () => {
-  it("never reads past the end of arbitrary input", () => {
-    fc.assert(fc.property(fc.uint8Array({ maxLength: 80 }), fc.nat(5), (noise, type) => {
+  it("never reads past the end of arbitrary input", async () => {
+    await fc.assert(fc.property(fc.uint8Array({ maxLength: 80 }), fc.nat(5), (noise, type) => {
       const bytes = Uint8Array.from([type, ...noise]);
       const view = new DataView(bytes.buffer);
       const read = readRecord({ bytes, view }, 0, bytes.length);
@@ -180,8 +180,8 @@ describe("a segment's header", () => {
     assertEquals(parseSegmentName("wal-1-2.log"), undefined);
   });
 
-  it("stores any safe integer", () => {
-    fc.assert(fc.property(fc.maxSafeNat(), (value) => {
+  it("stores any safe integer", async () => {
+    await fc.assert(fc.property(fc.maxSafeNat(), (value) => {
       const view = new DataView(new ArrayBuffer(8));
       setU64(view, 0, value);
       assertEquals(getU64(view, 0), value);

@@ -1,6 +1,6 @@
 // @ts-nocheck: test code
 import { assert, assertEquals, assertThrows } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, it } from "node:test";
 import { fuzzInput } from "../../gossip/swim/wire/_harness_fuzz.ts";
 import type { Entry } from "../core/entry.ts";
@@ -49,13 +49,13 @@ describe("raft frames", () => {
     }
   });
 
-  it("round-trip any append", () => {
+  it("round-trip any append", async () => {
     const entry = fc.record({
       term: fc.nat(3),
       kind: fc.constantFrom<Entry["kind"]>("command", "noop", "config"),
       data: fc.uint8Array({ maxLength: 40 }),
     }, { noNullPrototype: true });
-    fc.assert(fc.property(fc.array(entry, { maxLength: 12 }), term, (steps, base) => {
+    await fc.assert(fc.property(fc.array(entry, { maxLength: 12 }), term, (steps, base) => {
       let before = Math.min(base, 2 ** 53 - 1 - 40);
       const prevTerm = before;
       const entries = steps.map((step, i): Entry => ({
@@ -77,9 +77,9 @@ describe("raft frames", () => {
     }));
   });
 
-  it("are reassembled across any chunk boundaries", () => {
+  it("are reassembled across any chunk boundaries", async () => {
     const bytes = MESSAGES.flatMap((message) => [...wireBytes(encodeMessage(message))]);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(fc.integer({ min: 1, max: 200 }), { maxLength: 30 }), (sizes) => {
         const assembler = new FrameAssembler();
         const frames = [];

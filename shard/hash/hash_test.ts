@@ -1,6 +1,6 @@
 // @ts-nocheck: test code
 import { assert, assertEquals } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, it } from "node:test";
 import { naiveXxh64, utf8 } from "../_harness_naive.ts";
 import type { HashFamily } from "./family.ts";
@@ -36,9 +36,9 @@ describe("xxh64", () => {
 });
 
 describe("fnv1a", () => {
-  it("fnv1a.hash() equals a naive implementation", () => {
+  it("fnv1a.hash() equals a naive implementation", async () => {
     assertEquals(fnv1a.hash(utf8("foobar")), 0x85944171f73967e8n);
-    fc.assert(
+    await fc.assert(
       fc.property(bytes, (input) => {
         let hash = 0xcbf29ce484222325n;
         for (const byte of input) hash = (hash ^ BigInt(byte)) * 0x100000001b3n & (1n << 64n) - 1n;
@@ -87,9 +87,9 @@ describe("md5", () => {
 describe("every family", () => {
   const families: readonly HashFamily[] = [xxh64, fnv1a, murmur3, md5, sha256];
 
-  it("HashFamily.hash() stays within its bits", () => {
+  it("HashFamily.hash() stays within its bits", async () => {
     for (const family of families) {
-      fc.assert(
+      await fc.assert(
         fc.property(bytes, (input) => {
           const hash = family.hash(input);
           assert(hash >= 0n && hash < 1n << BigInt(family.bits ?? 64), family.name);
@@ -99,10 +99,10 @@ describe("every family", () => {
     }
   });
 
-  it("HashFamily.stream() returns the hash of all chunks on every digest", () => {
+  it("HashFamily.stream() returns the hash of all chunks on every digest", async () => {
     for (const family of families) {
       if (family.stream === undefined) continue;
-      fc.assert(
+      await fc.assert(
         fc.property(fc.array(bytes, { maxLength: 8 }), (chunks) => {
           const stream = family.stream!();
           const written: number[] = [];

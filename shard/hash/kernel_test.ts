@@ -1,6 +1,6 @@
 // @ts-nocheck: test code
 import { assert, assertEquals, assertNotEquals } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, it } from "node:test";
 import { naiveXxh64, utf8 } from "../_harness_naive.ts";
 import { Kernel, kernel, RESIDENT } from "./_kernel.ts";
@@ -95,7 +95,7 @@ describe("the kernel", () => {
     }
   });
 
-  it("Kernel.hashText() is the same with and without builtins for any text", { skip }, () => {
+  it("Kernel.hashText() is the same with and without builtins for any text", { skip }, async () => {
     const text = fc.oneof(
       fc.string({ unit: "binary-ascii", maxLength: 300 }),
       fc.string({ unit: "binary", maxLength: 300 }),
@@ -103,7 +103,7 @@ describe("the kernel", () => {
         .map((units) => String.fromCharCode(...units)),
       fc.string({ unit: "binary-ascii", minLength: 10_900, maxLength: 10_940 }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(text, fc.constantFrom(...shapes), (flat, [, shaped]) => {
         assertEquals(hashed(fast, shaped(flat)), hashed(slow, flat));
         assertEquals(hashed(fast, flat.toWellFormed()), hashed(slow, flat));
@@ -132,10 +132,10 @@ describe("the kernel in plain JavaScript", () => {
     assert(kernelWith({ Memory, Instance, Module: refuses }).run instanceof PlainKernel);
   });
 
-  it("matches WebAssembly for every function", () => {
+  it("matches WebAssembly for every function", async () => {
     const hashes = fc.uint32Array({ minLength: 2, maxLength: 80 })
       .map((words) => words.length % 2 === 0 ? words : words.slice(1));
-    fc.assert(
+    await fc.assert(
       fc.property(word, word, hashes, fc.nat(), (high, low, words, some) => {
         const nodes = words.length / 2;
         const count = some % nodes + 1;
@@ -156,9 +156,9 @@ describe("the kernel in plain JavaScript", () => {
     );
   });
 
-  it("matches WebAssembly for streams and tokens of any length", () => {
+  it("matches WebAssembly for streams and tokens of any length", async () => {
     const chunks = fc.array(fc.uint8Array({ maxLength: 80 }), { maxLength: 6 });
-    fc.assert(
+    await fc.assert(
       fc.property(chunks, fc.integer({ min: 1, max: 300 }), (list, count) => {
         same((kernel) => {
           kernel.run.reset();

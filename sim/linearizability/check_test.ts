@@ -1,6 +1,6 @@
 // @ts-nocheck: test code
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, it } from "node:test";
 import { Streams } from "../../kit/pure/prng.ts";
 import { arbitraryHistory, atomicHistory, naive, withResult } from "./_harness_histories.ts";
@@ -277,9 +277,9 @@ describe("mutated histories", () => {
     },
   };
   for (const [name, mutate] of Object.entries(mutations)) {
-    it(`${name}: agrees with the exhaustive search`, () => {
+    it(`${name}: agrees with the exhaustive search`, async () => {
       let caught = 0;
-      fc.assert(
+      await fc.assert(
         fc.property(fc.nat(), fc.nat(100), (seed, pick) => {
           const operations = operationsOf(mutate(small(seed), pick));
           const expected = naive(operations) ? yes : no;
@@ -294,10 +294,10 @@ describe("mutated histories", () => {
 });
 
 describe("explain()", () => {
-  it("reports only non-linearizable counterexamples", () => {
+  it("reports only non-linearizable counterexamples", async () => {
     const kinds: readonly OperationKind[] = ["read", "write", "cas", "append", "staleRead"];
     let [shrunk, windows] = [0, 0];
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(), fc.subarray([...kinds], { minLength: 2 }), (seed, some) => {
         const random = new Streams(seed).named("explain");
         const operations = operationsOf(arbitraryHistory(random, { operations: 8, kinds: some }));

@@ -1,6 +1,6 @@
 // @ts-nocheck: test code
 import { assert, assertEquals, assertThrows } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, it } from "node:test";
 import { Streams } from "../../kit/pure/prng.ts";
 import { atomicHistory } from "./_harness_histories.ts";
@@ -36,8 +36,8 @@ function example() {
 }
 
 describe("checkCommitOrder()", () => {
-  it("accepts atomic register histories, as the search does", () => {
-    fc.assert(
+  it("accepts atomic register histories, as the search does", async () => {
+    await fc.assert(
       fc.property(fc.nat(), (seed) => {
         const { operations, truth } = recorded(seed);
         assertEquals(checkCommitOrder(operations, truth), undefined);

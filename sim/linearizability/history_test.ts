@@ -1,6 +1,6 @@
 // @ts-nocheck: test code
 import { assertEquals, assertStrictEquals, assertThrows } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, it } from "node:test";
 import { Streams } from "../../kit/pure/prng.ts";
 import { atomicHistory } from "./_harness_histories.ts";
@@ -73,8 +73,8 @@ describe("Recorder", () => {
 });
 
 describe("parseHistory()", () => {
-  it("round-trips with formatHistory()", () => {
-    fc.assert(
+  it("round-trips with formatHistory()", async () => {
+    await fc.assert(
       fc.property(fc.nat(), (seed) => {
         const { events } = atomicHistory(new Streams(seed).named("lines"), {
           clients: 4,

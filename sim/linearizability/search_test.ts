@@ -1,6 +1,6 @@
 // @ts-nocheck: test code
 import { assert, assertEquals } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, it } from "node:test";
 import { Streams } from "../../kit/pure/prng.ts";
 import { arbitraryHistory, atomicHistory, naive } from "./_harness_histories.ts";
@@ -39,9 +39,9 @@ function explains(order: readonly Operation[], all: readonly Operation[], initia
 
 describe("searchKey()", () => {
   for (const kinds of mixes) {
-    it(`agrees with the exhaustive search: ${kinds.join(", ")}`, () => {
+    it(`agrees with the exhaustive search: ${kinds.join(", ")}`, async () => {
       let [linearizable, violations] = [0, 0];
-      fc.assert(
+      await fc.assert(
         fc.property(fc.nat(), fc.integer({ min: 2, max: 7 }), (seed, length) => {
           const random = new Streams(seed).named("arbitrary");
           const operations = operationsOf(arbitraryHistory(random, { operations: length, kinds }));
@@ -59,8 +59,8 @@ describe("searchKey()", () => {
       assert(linearizable > 20 && violations > 20, `${linearizable} and ${violations}`);
     });
 
-    it(`linearizes atomic register histories: ${kinds.join(", ")}`, () => {
-      fc.assert(
+    it(`linearizes atomic register histories: ${kinds.join(", ")}`, async () => {
+      await fc.assert(
         fc.property(fc.nat(), fc.constantFrom(3, 20, Infinity), (seed, values) => {
           const random = new Streams(seed).named("atomic");
           const { events } = atomicHistory(random, {

@@ -1,6 +1,6 @@
 // @ts-nocheck: test code
 import { assert, assertEquals, assertRejects } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, it } from "node:test";
 import { needs } from "../../tests/_needs.ts";
 import type { Job, Lane } from "./job.ts";
@@ -15,37 +15,39 @@ const job = (lane: Lane, name: string = lane, more = {}): Job => ({
 });
 
 describe("nextJob()", () => {
-  it("starts every job, within the limits of its lane and after its prerequisite", () => {
+  it("starts every job, within the limits of its lane and after its prerequisite", async () => {
     const lanes = fc.constantFrom<Lane>("exclusive", "realtime", "compute", "background");
     const specs = fc.array(fc.tuple(lanes, fc.boolean(), fc.nat(30)), {
       size: "medium",
       maxLength: 30,
     });
-    fc.assert(fc.property(specs, fc.integer({ min: 1, max: 4 }), fc.nat(), (all, slots, pick) => {
-      let waiting = all.map(([lane, online, after], i) =>
-        job(lane, `${i}`, { online, ...after < i && { after: `${after}` } })
-      );
-      const running: Job[] = [];
-      const ended = new Set<string>();
-      const inLane = (lane: Lane) => running.filter((one) => one.lane === lane);
-      while (waiting.length > 0) {
-        const next = nextJob({ waiting, running, slots, cores: 2 });
-        if (next === undefined) {
-          assert(running.length > 0, "the schedule is stuck");
-          ended.add(running.splice(pick % running.length, 1)[0]!.name);
-          continue;
-        }
-        waiting = waiting.filter((one) => one !== next);
-        running.push(next);
-        assert(next.after === undefined || ended.has(next.after));
-        assert(inLane("realtime").length <= slots);
-        assert(inLane("realtime").filter(({ online }) => online).length <= 1);
-        assert(inLane("compute").length <= 2 && inLane("background").length <= 2);
-        assert(
-          inLane("exclusive").length === 0 || running.length === inLane("background").length + 1,
+    await fc.assert(
+      fc.property(specs, fc.integer({ min: 1, max: 4 }), fc.nat(), (all, slots, pick) => {
+        let waiting = all.map(([lane, online, after], i) =>
+          job(lane, `${i}`, { online, ...after < i && { after: `${after}` } })
         );
-      }
-    }));
+        const running: Job[] = [];
+        const ended = new Set<string>();
+        const inLane = (lane: Lane) => running.filter((one) => one.lane === lane);
+        while (waiting.length > 0) {
+          const next = nextJob({ waiting, running, slots, cores: 2 });
+          if (next === undefined) {
+            assert(running.length > 0, "the schedule is stuck");
+            ended.add(running.splice(pick % running.length, 1)[0]!.name);
+            continue;
+          }
+          waiting = waiting.filter((one) => one !== next);
+          running.push(next);
+          assert(next.after === undefined || ended.has(next.after));
+          assert(inLane("realtime").length <= slots);
+          assert(inLane("realtime").filter(({ online }) => online).length <= 1);
+          assert(inLane("compute").length <= 2 && inLane("background").length <= 2);
+          assert(
+            inLane("exclusive").length === 0 || running.length === inLane("background").length + 1,
+          );
+        }
+      }),
+    );
   });
 
   it("overlaps real-time jobs, and starts computing tests after the last of them", () => {

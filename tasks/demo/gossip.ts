@@ -1,5 +1,5 @@
 /**
- * `deno task demo [--once]` runs `examples/node.ts` as three processes, on Deno, Bun and Node 24.
+ * `deno task demo [--once]` runs `examples/node.ts` as three processes, on Deno, Bun and Node.
  * They form a cluster over HTTP/2, agree on the owner of every key, lose a member and recover. With
  * `--once` the demo then exits, with status 0 only if every step succeeded. Otherwise it runs until
  * Ctrl-C.

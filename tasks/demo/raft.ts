@@ -1,6 +1,6 @@
 // deno-lint-ignore-file no-console
 /**
- * `deno task demo:raft [--once] [--history FILE]`: a replicated key-value store as three processes, one on Deno, one on Bun, one on Node 24.
+ * `deno task demo:raft [--once] [--history FILE]`: a replicated key-value store as three processes, one on Deno, one on Bun, one on Node.
  * Clients read and write all the time, while the leader is killed with SIGKILL, restarted, and another leader killed. At the end no
  * acknowledged write may be missing on any member, and the history must be linearizable. `--once` kills two leaders and ends; without it
  * leaders are killed until Ctrl-C.

@@ -33,7 +33,7 @@ if (major < 20 || (major === 20 && minor < 19) || (major === 22 && minor < 12)) 
   // On these versions npm omits the bundler's binary, and the bundler's error does not explain
   // that.
   console.error(
-    `Cannot build as Node must be 22.12 or newer: current value is ${process.versions.node}`,
+    `Cannot build as Node must be 26 or newer: current value is ${process.versions.node}`,
   );
   process.exit(1);
 }

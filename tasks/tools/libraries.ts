@@ -155,7 +155,7 @@ export async function oldNode(project: Project): Promise<void> {
   for (const args of [["app.mjs"], ["node_modules/@ck/cluster/cli/bin.mjs", "up"]]) {
     assertMatch(
       await project.run([node, ...args], 1),
-      /needs Node 22\.3 or later: current version is 20/,
+      /needs Node 26 or later: current version is 20/,
     );
   }
 }

@@ -30,13 +30,13 @@ const NEXT = [
   "next@16",
   "react@19",
   "react-dom@19",
-  "typescript@5",
-  "@types/node@24",
+  "typescript@7",
+  "@types/node@26",
   "@types/react@19",
 ];
 
 const OLDEST = ["pg@8", ...OLDEST_PACKAGES.map(({ specifier }) => specifier)];
-const TYPES = ["typescript@5", "@types/node@24"];
+const TYPES = ["typescript@7", "@types/node@26"];
 const NEST = [
   "@nestjs/common@12",
   "@nestjs/core@12",
@@ -56,7 +56,7 @@ export const RECIPES: Readonly<
   typescript: [typescript, "typescript@5.7", "@types/node@22"],
   tests: [tests, "jest@30", "vitest@5"],
   bundles: [bundles, "esbuild@0.28"],
-  logs: [logs, "pino@10", "typescript@5", "@types/node@24"],
+  logs: [logs, "pino@10", "typescript@7", "@types/node@26"],
   "old-node": [
     oldNode,
     `node20@npm:${runtimePackages("node", process)[0]?.name}@20`,
@@ -86,8 +86,8 @@ export const RECIPES: Readonly<
   nuxt: [nuxt, "nuxt@4"],
   adapters: [
     adapters,
-    "typescript@5",
-    "@types/node@24",
+    "typescript@7",
+    "@types/node@26",
     "keyv@6",
     "keyv5@npm:keyv@5",
     "unstorage@1",
@@ -101,8 +101,8 @@ export const RECIPES: Readonly<
   keyv: [keyvSuite, "--ignore-scripts", "@keyv/test-suite@2", "keyv@5", "vitest@4"],
   fastify: [
     fastify,
-    "typescript@5",
-    "@types/node@24",
+    "typescript@7",
+    "@types/node@26",
     "fastify@5",
     "@fastify/cookie@11",
     "@fastify/session@11",

@@ -1,7 +1,7 @@
 /**
  * `deno run -A tasks/wasm/build.ts` rebuilds `shard/hash/_kernel_bytes.ts` from `kernel.as.txt` and
  * `text.wat`. `--check` only verifies that the committed bytes match the source. Needs the npm
- * registry (assemblyscript 0.28.20, binaryen).
+ * registry (assemblyscript 0.28.21, binaryen).
  */
 import { encodeHex } from "@std/encoding";
 
@@ -20,7 +20,7 @@ const directory = await Deno.makeTempDir();
 try {
   await Deno.copyFile(new URL("tasks/wasm/kernel.as.txt", root), `${directory}/kernel.ts`);
   const { success } = await new Deno.Command(Deno.execPath(), {
-    args: ["run", "-A", "--no-config", "npm:assemblyscript@0.28.20/asc", "kernel.ts"]
+    args: ["run", "-A", "--no-config", "npm:assemblyscript@0.28.21/asc", "kernel.ts"]
       .concat([
         "-O3",
         "--shrinkLevel",

@@ -1,7 +1,7 @@
 // @ts-nocheck: test code
 import { describe, it } from "node:test";
 import { assertEquals, assertRejects } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { memConnPair } from "../memory/memory_conn.ts";
 import { framed } from "./framed.ts";
 import { encodeFrame } from "../frame.ts";
@@ -10,7 +10,7 @@ import { type Conn, ConnResetError } from "../transport.ts";
 describe("framed", () => {
   it("read() returns the written bytes at any chunk boundaries", async () => {
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.array(fc.uint8Array({ maxLength: 40 }), { maxLength: 12 }),
         fc.array(fc.integer({ min: 1, max: 9 }), { minLength: 1, maxLength: 5 }),
         async (writes, cuts) => {

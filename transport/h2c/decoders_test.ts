@@ -1,6 +1,6 @@
 // @ts-nocheck: test code
 import { assert, assertEquals, assertThrows } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { Buffer } from "node:buffer";
 import { describe, it } from "node:test";
 import * as h2 from "./frames.ts";
@@ -26,14 +26,14 @@ function statuses(...blocks) {
 }
 
 describe("FrameDecoder", () => {
-  it("returns the frames however the bytes are split", () => {
+  it("returns the frames however the bytes are split", async () => {
     const frame = fc.tuple(
       fc.constantFrom(0, 3, 8, 200),
       fc.nat(1),
       fc.nat(),
       fc.array(fc.nat(255)),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(frame), fc.integer({ min: 1, max: 40 }), (frames, size) => {
         assertEquals(decoded(frames.map((one) => encodeFrame(...one)), size), frames);
       }),
@@ -81,11 +81,11 @@ describe("HPACK", () => {
     assertThrows(() => statuses(full, "400000", "ff3f"), ProtocolError);
   });
 
-  it("throws only ProtocolError for malformed blocks", () => {
+  it("throws only ProtocolError for malformed blocks", async () => {
     for (const hex of ["80", "be", "5805", "480178", "3fffffffff01"]) {
       assertThrows(() => statuses(hex), ProtocolError);
     }
-    fc.assert(
+    await fc.assert(
       fc.property(fc.uint8Array(), (block) => {
         try {
           new StatusDecoder().decode(block);

@@ -1,6 +1,6 @@
 // @ts-nocheck: test code
 import { assert, assertEquals, assertRejects } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { EventEmitter } from "node:events";
 import { describe, it } from "node:test";
 import { setImmediate } from "node:timers/promises";
@@ -144,7 +144,7 @@ describe("H2cLink", () => {
       fc.array(fc.constantFrom(0, 4, 0x88)),
     );
     await fc.assert(
-      fc.asyncProperty(fc.array(frame), async (frames) => {
+      fc.property(fc.array(frame), async (frames) => {
         const { link, socket, events, receive, sent } = connected();
         const pending = [link.post("/", FULL_FRAME).result, link.call("/").closed, link.ping()];
         await sent();

@@ -1,6 +1,6 @@
 // @ts-nocheck: test code
 import { assert, assertEquals, assertThrows } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { Buffer } from "node:buffer";
 import { describe, it } from "node:test";
 import { CREDIT, DATA, encodeRecord, END, PROGRESS, RecordReader } from "../conn/records.ts";
@@ -39,14 +39,14 @@ function response(text, size = 1_000) {
 }
 
 describe("RecordReader", () => {
-  it("decodes records and skips padding, however the bytes are split", () => {
+  it("decodes records and skips padding, however the bytes are split", async () => {
     const record = fc.oneof(
       fc.uint8Array().map((data) => [encodeRecord(DATA, data.length, data), [...data]]),
       fc.tuple(fc.constantFrom(CREDIT, END, PROGRESS), fc.nat(0xff_ffff))
         .map(([type, number]) => [encodeRecord(type, number), [`${type} ${number}`]]),
       fc.nat(5).map((length) => [new Uint8Array(length), []]),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(record), chunkBytes, (all, size) => {
         assertEquals(records(Buffer.concat(all.map(([bytes]) => bytes)), size), {
           isValid: true,
@@ -57,9 +57,9 @@ describe("RecordReader", () => {
     );
   });
 
-  it("rejects unknown types, and decodes random bytes identically in any split", () => {
+  it("rejects unknown types, and decodes random bytes identically in any split", async () => {
     assertEquals(records(Uint8Array.of(0, PROGRESS + 1), 1).isValid, false);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.uint8Array({ max: 5 }), chunkBytes, (bytes, size) => {
         assertEquals(records(bytes, size), records(bytes, 1));
       }),
@@ -76,9 +76,9 @@ describe("ResponseParser", () => {
     parts.map((part) => `${part.length.toString(16)};x\r\n${part}\r\n`).join("") +
     "0\r\na: b\r\n\r\n";
 
-  it("reads a chunked, a counted and an unbounded body, however the bytes are split", () => {
+  it("reads a chunked, a counted and an unbounded body, however the bytes are split", async () => {
     const part = fc.string({ unit: "binary-ascii", minLength: 1, maxLength: 40 });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(part), chunkBytes, (parts, size) => {
         const body = parts.join("");
         const expected = { status: 200, id: "a:b", body, isDone: true };
@@ -110,9 +110,9 @@ describe("ResponseParser", () => {
     ) assertThrows(() => response(text), SyntaxError);
   });
 
-  it("throws only SyntaxError for a corrupt response", () => {
+  it("throws only SyntaxError for a corrupt response", async () => {
     const valid = chunked(["one", "two"]);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(valid.length), fc.string(), (at, noise) => {
         try {
           response(valid.slice(0, at) + noise + valid.slice(at + 1));

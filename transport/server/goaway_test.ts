@@ -1,6 +1,6 @@
 // @ts-nocheck: test code
 import { assertEquals } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { Buffer } from "node:buffer";
 import { describe, it } from "node:test";
 import { frame, PREFACE } from "./_harness_clients.ts";
@@ -22,17 +22,19 @@ function filtered(text, sizes) {
 }
 
 describe("hidingGoaway()", () => {
-  it("changes the type of each GOAWAY and no other byte, however the bytes are split", () => {
-    fc.assert(fc.property(frames, chunkSizes, (list, sizes) => {
+  it("changes the type of each GOAWAY and no other byte, however the bytes are split", async () => {
+    await fc.assert(fc.property(frames, chunkSizes, (list, sizes) => {
       const hidden = list.map(([type, length]) => [type === 7 ? 0xfa : type, length]);
       assertEquals(filtered(PREFACE + encode(list), sizes), PREFACE + encode(hidden));
     }));
   });
 
-  it("leaves a connection without the whole preface alone", () => {
-    fc.assert(fc.property(fc.nat(PREFACE.length - 1), frames, chunkSizes, (at, list, sizes) => {
-      const text = `${PREFACE.slice(0, at)}?${PREFACE.slice(at + 1)}${encode(list)}`;
-      assertEquals(filtered(text, sizes), text);
-    }));
+  it("leaves a connection without the whole preface alone", async () => {
+    await fc.assert(
+      fc.property(fc.nat(PREFACE.length - 1), frames, chunkSizes, (at, list, sizes) => {
+        const text = `${PREFACE.slice(0, at)}?${PREFACE.slice(at + 1)}${encode(list)}`;
+        assertEquals(filtered(text, sizes), text);
+      }),
+    );
   });
 });

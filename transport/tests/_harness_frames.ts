@@ -76,7 +76,7 @@ export class FrameSocket {
     socket.setNoDelay(true);
     socket.on("error", () => {});
     socket.on("close", () => this.#awaitedPings.splice(0).forEach((resolve) => resolve()));
-    socket.on("data", (bytes) => this.#take(new Uint8Array(bytes)));
+    socket.on("data", (bytes: Uint8Array) => this.#take(new Uint8Array(bytes)));
   }
 
   /** Sends frames in one write. */

@@ -1,6 +1,6 @@
 // @ts-nocheck: test code
 import { assertEquals } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, it } from "node:test";
 import { setImmediate } from "node:timers/promises";
 import { Log, profile } from "../core/_harness.ts";
@@ -64,7 +64,7 @@ describe("Controller", () => {
     assertEquals(await report({ quotas: Array(5).fill(valid.quotas[0]) }), "refused");
     const noNumbers = fc.jsonValue().filter((value) => typeof value !== "number");
     await fc.assert(
-      fc.asyncProperty(noNumbers, async (bad) => {
+      fc.property(noNumbers, async (bad) => {
         const parts = [{ budgetBytes: bad }, { quotas: [["s", bad]] }, { sizes: [[0, 1, bad]] }];
         for (const part of parts) assertEquals(await report(part), "refused");
       }),

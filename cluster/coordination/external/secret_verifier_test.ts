@@ -1,6 +1,6 @@
 // @ts-nocheck: test code
 import { assert, assertEquals, assertNotEquals } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, it } from "node:test";
 import { holderOf } from "./controller_key.ts";
 import { type SecretCheck, SecretVerifier } from "./secret_verifier.ts";
@@ -29,7 +29,7 @@ describe("the verifier of a secret", () => {
   it("refuses no process for a missing or unknown verifier", async () => {
     assert((await check(["old"])).matches);
     const verifier = new SecretVerifier([], () => {});
-    fc.assert(
+    await fc.assert(
       fc.property(fc.jsonValue(), (value) => {
         const text = JSON.stringify({
           name: "",

@@ -1,6 +1,6 @@
 // @ts-nocheck: test code
 import { assertEquals } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, it } from "node:test";
 import { sameValue } from "./key_value.ts";
 import { UnreachedReports } from "./unreached_reports.ts";
@@ -61,13 +61,13 @@ describe("UnreachedReports", () => {
     assertEquals(service.attempts, 2);
   });
 
-  it("ignores a value that is no report", () => {
+  it("ignores a value that is no report", async () => {
     const json = fc.oneof(
       fc.jsonValue(),
       fc.jsonValue().map((finding) => ({ holder: "a", finding })),
     )
       .map((value) => new TextEncoder().encode(JSON.stringify(value)));
-    fc.assert(fc.property(fc.oneof(fc.uint8Array(), json), (value) => {
+    await fc.assert(fc.property(fc.oneof(fc.uint8Array(), json), (value) => {
       assertEquals(serviceOf().member().receive(value, { id: "a" }), undefined);
     }));
   });

@@ -1,6 +1,6 @@
 // @ts-nocheck: test code
 import { assert, assertEquals } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, it } from "node:test";
 import { electLeaders, type PartitionId, plan } from "./mod.ts";
 
@@ -22,8 +22,8 @@ function unevenness(leads: readonly number[], weights: readonly number[]): numbe
 }
 
 describe("electLeaders()", () => {
-  it("is as balanced as any choice among live replicas, and keeps live leaders", () => {
-    fc.assert(
+  it("is as balanced as any choice among live replicas, and keeps live leaders", async () => {
+    await fc.assert(
       fc.property(elections, ({ weights, live, current }) => {
         const members = NAMES.map((name, i) => ({ name, weight: weights[i]!, live: live[i]! }));
         const number = (name: string) => NAMES.indexOf(name);

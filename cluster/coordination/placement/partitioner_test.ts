@@ -1,6 +1,6 @@
 // @ts-nocheck: test code
 import { assert, assertEquals, assertThrows } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, it } from "node:test";
 import { stringKey } from "../../../shard/mod.ts";
 import { parsePartition, partitionAt, partitioner, partitionName } from "./mod.ts";
@@ -12,11 +12,11 @@ const texts = fc.array(fc.integer({ min: 0, max: 0xffff }), { maxLength: 40 })
   .map((units) => String.fromCharCode(...units));
 
 describe("partitioner()", () => {
-  it("hashes a string as its UTF-8 bytes", () => {
+  it("hashes a string as its UTF-8 bytes", async () => {
     const utf8 = new TextEncoder();
     for (const hash of ["xxh64", "md5"] as const) {
       const [one, other] = [partitioner(4_096, hash), partitioner(4_096, hash)];
-      fc.assert(
+      await fc.assert(
         fc.property(texts, (key) => {
           assertEquals(one(key), other(key));
           assertEquals(one(key), one(utf8.encode(key)));
@@ -43,8 +43,8 @@ describe("partitioner()", () => {
     assertEquals([16, 64].map((count) => partitioner(count, "md5")("") as number), [9, 25]);
   });
 
-  it("xxh64 is all 64 bits modulo the number of partitions", () => {
-    fc.assert(
+  it("xxh64 is all 64 bits modulo the number of partitions", async () => {
+    await fc.assert(
       fc.property(fc.string(), fc.integer({ min: 1, max: 4_096 }), (key, count) => {
         assertEquals(
           partitioner(count)(key) as number,

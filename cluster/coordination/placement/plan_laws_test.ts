@@ -1,6 +1,6 @@
 // @ts-nocheck: test code
 import { assert, assertEquals } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, it } from "node:test";
 import { cheapest, choices, isFair, limits } from "./_harness_brute.ts";
 import { type PlacementMember, plan, type ReplicaSet } from "./mod.ts";
@@ -29,8 +29,8 @@ const cases = clusters(5).chain((members) =>
 );
 
 describe("plan() against every possibility", () => {
-  it("fair shares, distinct zones, and as few moves as there can be", () => {
-    fc.assert(
+  it("fair shares, distinct zones, and as few moves as there can be", async () => {
+    await fc.assert(
       fc.property(cases, ({ members, replicas, current }) => {
         const partitions = current.length;
         const { replicaCount, shares, spreads } = limits(members, partitions, replicas);
@@ -74,8 +74,8 @@ describe("plan() against every possibility", () => {
     );
   });
 
-  it("balances leaders like replicas, with the fewest changes", () => {
-    fc.assert(
+  it("balances leaders like replicas, with the fewest changes", async () => {
+    await fc.assert(
       fc.property(cases, ({ members, replicas, current }) => {
         const partitions = current.length;
         const { replicaCount, shares } = limits(members, partitions, replicas);
@@ -109,13 +109,13 @@ describe("plan() against every possibility", () => {
 });
 
 describe("plan() on larger clusters", () => {
-  it("1,000 topologies: as many zones as there can be, and fair shares", () => {
+  it("1,000 topologies: as many zones as there can be, and fair shares", async () => {
     const sizes = fc.record({
       members: clusters(12),
       partitions: fc.constantFrom(1, 5, 16),
       replicas: fc.integer({ min: 1, max: 5 }),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(sizes, ({ members, partitions, replicas }) => {
         const { replicaCount, shares, spreads } = limits(members, partitions, replicas);
         const able = members.filter(({ weight }) => weight > 0);
@@ -134,7 +134,7 @@ describe("plan() on larger clusters", () => {
     );
   });
 
-  it("keeps as many replicas as possible under any failures and drains", () => {
+  it("keeps as many replicas as possible under any failures and drains", async () => {
     const names = Array.from({ length: 8 }, (_, i) => `m${i}`);
     const outages = fc.record({
       members: fc.subarray(names, { minLength: 1 }).chain((names) =>
@@ -157,7 +157,7 @@ describe("plan() on larger clusters", () => {
         { minLength: 1, maxLength: 16 },
       ),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(outages, ({ members, replicas, minReplicas, current }) => {
         const input = { members, partitions: current.length, replicas, minReplicas, current };
         const result = plan(input);

@@ -1,6 +1,6 @@
 // @ts-nocheck: test code
 import { assert, assertEquals } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, it } from "node:test";
 import { sortMembers } from "./member.ts";
 import { plan } from "./mod.ts";
@@ -47,14 +47,14 @@ describe("shares with maxReplicas", () => {
     }
   });
 
-  it("are reached and kept from any earlier limits, with two zones at each step", () => {
+  it("are reached and kept from any earlier limits, with two zones at each step", async () => {
     const limits = fc.dictionary(fc.constantFrom(..."abcd"), fc.nat(12));
     const zones = fc.array(fc.constantFrom(..."aaabbcd"), { minLength: 2, maxLength: 10 });
     const sizes = fc.record({
       partitions: fc.constantFrom(5, 12),
       replicas: fc.constantFrom(2, 3, 3, 5),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(zones, limits, limits, sizes, (zones, before, after, sizes) => {
         const members = sortMembers("", membersOf(zones, after));
         const current = currentOf(plan({ ...sizes, members: membersOf(zones, before) }));

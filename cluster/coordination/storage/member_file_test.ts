@@ -1,6 +1,6 @@
 // @ts-nocheck: test code
 import { assert, assertEquals, assertRejects } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, it } from "node:test";
 import { readWhole, writeAtomically } from "../../../kit/files/file_system.ts";
 import { filesOn } from "../../../raft/wal/_harness_files.ts";
@@ -35,7 +35,7 @@ describe("member.json", () => {
     const name = fc.constantFrom("member.json", "member.json.copy");
     const harm = fc.constantFrom("flip", "cut", "delete");
     await fc.assert(
-      fc.asyncProperty(name, harm, fc.nat(), async (name, harm, draw) => {
+      fc.property(name, harm, fc.nat(), async (name, harm, draw) => {
         const { files, use, put } = await directory();
         const { format: _, ...expected } = await use();
         const bytes = await readWhole(files, `d/${name}`), at = (draw >> 3) % bytes.length;
@@ -68,9 +68,9 @@ describe("member.json", () => {
     assertEquals((await use()).incarnation, 9_999);
   });
 
-  it("decodes any bytes without an error", () => {
+  it("decodes any bytes without an error", async () => {
     const json = fc.json().map((text) => new TextEncoder().encode(text));
-    fc.assert(fc.property(fc.oneof(fc.uint8Array(), json), (bytes) => {
+    await fc.assert(fc.property(fc.oneof(fc.uint8Array(), json), (bytes) => {
       assert(["object", "undefined"].includes(typeof decodeChecked(bytes)));
     }));
   });

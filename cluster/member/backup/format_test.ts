@@ -1,6 +1,6 @@
 // @ts-nocheck: test code
 import { assert, assertEquals, assertRejects } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { Buffer } from "node:buffer";
 import { randomBytes } from "node:crypto";
 import { describe, it } from "node:test";
@@ -36,7 +36,7 @@ const frames = fc.array(fc.array(entry).map((content) => ({ type: "entries", con
 describe("the format of backups", () => {
   it("returns its frames however the stream is chunked", async () => {
     await fc.assert(
-      fc.asyncProperty(frames, fc.integer({ min: 1, max: 99 }), async (all, size) => {
+      fc.property(frames, fc.integer({ min: 1, max: 99 }), async (all, size) => {
         assertEquals(await decoded(await encoded(all), size), all);
       }),
       { numRuns: 50 },
@@ -45,7 +45,7 @@ describe("the format of backups", () => {
 
   it("rejects every changed, missing or added byte", async () => {
     await fc.assert(
-      fc.asyncProperty(frames, fc.nat(), fc.integer({ min: 1, max: 255 }), async (all, n, bits) => {
+      fc.property(frames, fc.nat(), fc.integer({ min: 1, max: 255 }), async (all, n, bits) => {
         const bytes = await encoded(all);
         const changed = Buffer.from(bytes);
         changed[n % bytes.length] ^= bits;

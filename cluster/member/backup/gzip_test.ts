@@ -1,6 +1,6 @@
 // @ts-nocheck: test code
 import { assertEquals, assertRejects } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { Buffer } from "node:buffer";
 import { describe, it } from "node:test";
 import { gzipSync } from "node:zlib";
@@ -20,7 +20,7 @@ async function readAll(bytes, chunkBytes = 99, end = () => Promise.resolve()) {
 describe("gunzipIfNeeded()", () => {
   it("returns the same bytes with and without gzip, and rejects truncated gzip", async () => {
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.string(),
         fc.integer({ min: 1, max: 20 }),
         fc.nat(),

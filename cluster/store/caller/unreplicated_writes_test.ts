@@ -1,7 +1,7 @@
 // @ts-nocheck: test code
 import { describe, it } from "node:test";
 import { assertEquals } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { UnreplicatedWrites } from "./unreplicated_writes.ts";
 
 describe("UnreplicatedWrites", () => {
@@ -19,9 +19,9 @@ describe("UnreplicatedWrites", () => {
     assertEquals(writes.has(0, "unread"), true, "until its barrier has committed");
   });
 
-  it("finds every key and prefix, whatever the keys have in common", () => {
+  it("finds every key and prefix, whatever the keys have in common", async () => {
     const text = fc.string({ unit: fc.constantFrom("a", "b"), maxLength: 3 });
-    fc.assert(fc.property(fc.array(text, { maxLength: 3 }), text, (keys, sought) => {
+    await fc.assert(fc.property(fc.array(text, { maxLength: 3 }), text, (keys, sought) => {
       const writes = new UnreplicatedWrites(() => new Promise(() => {}));
       for (const key of keys) {
         writes.add(0, key, 0);

@@ -1,6 +1,6 @@
 // @ts-nocheck: test code
 import { assert, assertEquals } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, it } from "node:test";
 import { SendWindow } from "./window.ts";
 
@@ -32,13 +32,13 @@ describe("SendWindow", () => {
     }
   });
 
-  it("admits every call in its partition's order, and bounds the large ones in flight", () => {
+  it("admits every call in its partition's order, and bounds the large ones in flight", async () => {
     const bytes = fc.constantFrom(500, 100_000, MIB);
     const steps = fc.array(fc.tuple(fc.nat(24), bytes, fc.nat(99)), {
       maxLength: 300,
       size: "max",
     });
-    fc.assert(fc.property(steps, (steps) => {
+    await fc.assert(fc.property(steps, (steps) => {
       const { inFlight, add, finish } = start();
       const finished = [];
       steps.forEach(([partition, bytes, draw], number) => {

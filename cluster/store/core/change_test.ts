@@ -1,6 +1,6 @@
 // @ts-nocheck: test code
 import { assertEquals } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, it } from "node:test";
 import { MAX_MESSAGE_BYTES, Writer } from "../../../transport/rpc/encoding.ts";
 import { writesCodec } from "../wire/entry_codec.ts";
@@ -9,12 +9,12 @@ import { ChangeLog } from "./change_log.ts";
 import { Usage } from "./usage.ts";
 
 describe("the size of a change", () => {
-  it("is that of its encoding", () => {
+  it("is that of its encoding", async () => {
     const unit = fc.constantFrom("a", "é", "品", "😀", "\ud800", "\0");
     const text = fc.oneof(fc.string({ unit, maxLength: 60 }), fc.string({ size: "medium" }));
     const value = fc.oneof(text, fc.constantFrom(null, 0));
     const write = fc.oneof(fc.tuple(text, value), fc.tuple(text, value, fc.constant(2 ** 50)));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(write), fc.option(text), (writes, result) => {
         let bytes = -5; // the length of the message, and the number of writes
         const writer = new Writer(({ length }) => bytes += length);

@@ -1,6 +1,6 @@
 // @ts-nocheck: test code
 import { assertEquals } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, it } from "node:test";
 import { Entries, TABLE_OVERHEAD_BYTES } from "./entries.ts";
 import { ALARMS, groupOf } from "./keys.ts";
@@ -15,8 +15,8 @@ const WRITE = fc.record({
 });
 
 describe("the sizes of object kinds", () => {
-  it("match the entries after any writes", () => {
-    fc.assert(fc.property(fc.array(WRITE, { maxLength: 80, size: "max" }), (writes) => {
+  it("match the entries after any writes", async () => {
+    await fc.assert(fc.property(fc.array(WRITE, { maxLength: 80, size: "max" }), (writes) => {
       const usage = new Usage(), entries = new Entries(usage, hash), model = new Map();
       entries.apply(groupOf("object", "a", "z"), "1", 1);
       entries.clear();

@@ -1,6 +1,6 @@
 // @ts-nocheck: test code
 import { assert, assertEquals } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, it } from "node:test";
 import { keyHash } from "../table/hash.ts";
 import { END_CURSOR } from "../table/table.ts";
@@ -33,13 +33,13 @@ function filled(count, usage = new Usage()) {
 }
 
 describe("PrefixIndexes", () => {
-  it("give each page the keys that a scan would, while keys change and indexes are half built", () => {
+  it("give each page the keys that a scan would, while keys change and indexes are half built", async () => {
     const step = fc.record({
       keys: fc.array(fc.tuple(fc.nat(1_295), fc.boolean()), { maxLength: 30 }),
       prefix: fc.constantFrom(...PREFIXES),
       resumes: fc.boolean(),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.array(step, { minLength: 60, maxLength: 80 }),
         fc.constantFrom(hash, weakHash),

@@ -1,6 +1,6 @@
 // @ts-nocheck: test code
 import { assert, assertEquals } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, it } from "node:test";
 import { keyHash } from "../table/hash.ts";
 import { SortedNumbers } from "../table/sorted_numbers.ts";
@@ -60,7 +60,7 @@ function indexedMember(users) {
 }
 
 describe("a member's table of prefixes", () => {
-  it("hides no key from a survey through writes, commits, snapshots and dropped indexes", () => {
+  it("hides no key from a survey through writes, commits, snapshots and dropped indexes", async () => {
     // There are more kinds of prefixes than a table keeps indexes for.
     const ends = [":", ":", ":", ":", ":a:", ":a:b/", ":a:b/c.", ":a:b/c.d-", ""];
     const step = fc.record({
@@ -116,7 +116,10 @@ describe("a member's table of prefixes", () => {
       assertEquals(usage.prefixIndexBytes, 0);
     };
     const steps = fc.array(step, { minLength: 120, maxLength: 120 });
-    fc.assert(fc.property(steps, fc.constantFrom(hash, weakHash), check), { seed: 1, numRuns: 12 });
+    await fc.assert(fc.property(steps, fc.constantFrom(hash, weakHash), check), {
+      seed: 1,
+      numRuns: 12,
+    });
     assert(ruledOut > 1_000, `${ruledOut}`);
   });
 

@@ -1,6 +1,6 @@
 // @ts-nocheck: test code
 import { assert, assertEquals } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { Buffer } from "node:buffer";
 import { describe, it } from "node:test";
 import { BodyEncoder, decodeBody } from "./batch_body.ts";
@@ -59,8 +59,8 @@ describe("the body of a batch", () => {
   });
 
   for (const format of [1, 2]) {
-    it(`decodes to its records without earlier batches, in format ${format}`, () => {
-      fc.assert(
+    it(`decodes to its records without earlier batches, in format ${format}`, async () => {
+      await fc.assert(
         fc.property(list(fc.array(record)), (batches) => {
           const encoder = new BodyEncoder(format);
           const bodies = batches.map((records) => encode(records, encoder));
@@ -78,8 +78,8 @@ describe("the body of a batch", () => {
     assertEquals([key, text.length], ["\ud800", 27 << 20]);
   });
 
-  it("is decoded or refused, whichever byte is changed", () => {
-    fc.assert(
+  it("is decoded or refused, whichever byte is changed", async () => {
+    await fc.assert(
       fc.property(list(record), fc.nat(), fc.nat(255), (records, at, byte) => {
         const body = Buffer.concat(encode(records));
         body[1 + at % Math.min(body.length, 100)] = byte;

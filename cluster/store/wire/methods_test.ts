@@ -1,6 +1,6 @@
 // @ts-nocheck: test code
 import { assert, assertEquals, assertThrows } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { Buffer } from "node:buffer";
 import { describe, it } from "node:test";
 import {
@@ -169,8 +169,8 @@ function decode(codec, bytes, step = bytes.length) {
 
 describe("the store's wire format", () => {
   for (const [name, [codec, message]] of Object.entries(CODECS)) {
-    it(`decodes ${name} however they are cut, and survives damage`, () => {
-      fc.assert(
+    it(`decodes ${name} however they are cut, and survives damage`, async () => {
+      await fc.assert(
         fc.property(
           fc.array(message, { minLength: 1 }),
           fc.integer({ min: 1, max: 999 }),
@@ -214,14 +214,14 @@ describe("the store's wire format", () => {
     assertEquals(decode(EXECUTE.request, bytes)[0].body, undefined);
   });
 
-  it("carries timelines, with or without a loaded end, and refuses malformed ones", () => {
+  it("carries timelines, with or without a loaded end, and refuses malformed ones", async () => {
     const { request: codec } = REPLICATE;
     const comparison = fc.record({ loadedEnd: previous, timelines }, {
       requiredKeys: ["timelines"],
     });
     const requests = envelope(replicaRequest.filter(({ type }) => type !== "chunk"));
     const malformed = fc.constantFrom({}, [null], [{ id: "a", parent: "", fork: {}, version: 0 }]);
-    fc.assert(fc.property(requests, comparison, malformed, (one, more, timelines) => {
+    await fc.assert(fc.property(requests, comparison, malformed, (one, more, timelines) => {
       const sent = { ...one, body: { ...one.body, ...more } };
       const [{ body }] = decode(codec, encode(codec, [sent]));
       assertEquals(JSON.parse(JSON.stringify(body)), JSON.parse(JSON.stringify(sent.body)));
@@ -230,9 +230,9 @@ describe("the store's wire format", () => {
     }));
   });
 
-  it("translates replication to protocol 1 and back", () => {
+  it("translates replication to protocol 1 and back", async () => {
     const sent = (value) => JSON.parse(JSON.stringify(value));
-    fc.assert(
+    await fc.assert(
       fc.property(replicaRequest, replicaResponse, flag, (request, response, isFull) => {
         assertEquals(decodeRequest(sent(encodeRequest(request))), request);
         assertEquals(decodeResponse(sent(encodeResponse(response, isFull))), response);

@@ -1,5 +1,5 @@
 /** fast-check generators of valid packets and streams. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { LABEL } from "./_harness.ts";
 import type { Block, DigestEntry, Packet, StreamMessage } from "../messages.ts";
 import type { Entry } from "../mod.ts";

@@ -1,5 +1,5 @@
 /** Fuzz inputs: valid seed messages, and mutations repaired enough to pass the checksum. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { block, entry, LABEL, source, TAG } from "./_harness.ts";
 import { packetArbitrary, streamArbitrary } from "./_harness_arbitraries.ts";
 import type { Packet, Prefix, StreamMessage } from "../messages.ts";
@@ -8,11 +8,13 @@ import { writeHeader } from "../wire/frame.ts";
 import { HEADER_BYTES } from "../wire/lengths.ts";
 import { seeded } from "../../../kit/pure/_harness_seeded.ts";
 
-const samples = fc.sample(streamArbitrary, { seed: 5, numRuns: 20 });
+const samples = await fc.sample(streamArbitrary, { seed: 5, numRuns: 20 });
+const packetSamples = await fc.sample(packetArbitrary, { seed: 4, numRuns: 40 });
 
 /** Packets of any content. */
-export const packets: readonly Uint8Array[] = fc.sample(packetArbitrary, { seed: 4, numRuns: 40 })
-  .map((packet) => encodeFrame(packet, TAG));
+export const packets: readonly Uint8Array[] = packetSamples.map((packet) =>
+  encodeFrame(packet, TAG)
+);
 /** Requests and replies of any content. */
 export const streams: readonly Uint8Array[] = samples.map((messages) =>
   encodeStream(messages, TAG)

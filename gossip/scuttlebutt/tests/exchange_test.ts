@@ -1,6 +1,6 @@
 // @ts-nocheck: test code
 import { assert, assertEquals } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, it } from "node:test";
 import {
   addressOf,
@@ -224,8 +224,8 @@ describe("exchanges", () => {
     },
   );
 
-  it("duplicates and any order lead to the same state", LONG, () => {
-    fc.assert(
+  it("duplicates and any order lead to the same state", LONG, async () => {
+    await fc.assert(
       fc.property(fc.integer({ min: 1, max: 1e6 }), (seed) => {
         const random = seeded(seed);
         const pair = (): readonly [Solo, Solo] => {

@@ -1,7 +1,7 @@
 // @ts-nocheck: test code
 import { assert, assertEquals, assertThrows } from "@std/assert";
 import { decodeHex, encodeHex } from "@std/encoding";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, it } from "node:test";
 import { block, entry, listed, Solo, TAG } from "../tests/_harness.ts";
 import type { Packet, StreamMessage } from "../messages.ts";
@@ -219,8 +219,8 @@ describe("wire", () => {
     assertEquals(solo.sent, [{ type: "reject", code: 2, a: 1, b: 1 }]);
   });
 
-  it("round-trips any packet, and predicts its length", () => {
-    fc.assert(
+  it("round-trips any packet, and predicts its length", async () => {
+    await fc.assert(
       fc.property(packetArbitrary, (packet) => {
         const bytes = encodeFrame(packet, TAG);
         assertEquals(encodedLength(packet), bytes.length);
@@ -230,8 +230,8 @@ describe("wire", () => {
     );
   });
 
-  it("round-trips any request or reply, regardless of chunking", LONG, () => {
-    fc.assert(
+  it("round-trips any request or reply, regardless of chunking", LONG, async () => {
+    await fc.assert(
       fc.property(
         streamArbitrary,
         fc.array(fc.nat(400), { maxLength: 6 }),
@@ -279,13 +279,13 @@ describe("wire", () => {
     }
   });
 
-  it("computes the lengths of varints and strings", () => {
+  it("computes the lengths of varints and strings", async () => {
     for (const [value, length] of [[0, 1], [127, 1], [128, 2], [16383, 2], [16384, 3]] as const) {
       assertEquals(varintLength(value), length);
     }
     assertEquals(varintLength(2 ** 53 - 1), 8);
     const encoder = new TextEncoder();
-    fc.assert(
+    await fc.assert(
       fc.property(fc.string({ unit: "binary" }), (text) => {
         assertEquals(utf8Length(text), encoder.encode(text).length);
       }),

@@ -1,6 +1,6 @@
 // @ts-nocheck: test code
 import { assert, assertEquals } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, it } from "node:test";
 import { BroadcastQueue } from "./broadcast_queue.ts";
 import { retransmitLimit } from "../formulas.ts";
@@ -100,7 +100,7 @@ describe("BroadcastQueue", () => {
     assertEquals([newest, next], [last, previous]);
   });
 
-  it("agrees with a plain sorted list", () => {
+  it("agrees with a plain sorted list", async () => {
     interface Plain {
       name: string;
       length: number;
@@ -111,7 +111,7 @@ describe("BroadcastQueue", () => {
       fc.record({ name: fc.integer({ min: 0, max: 9 }), length: fc.integer({ min: 1, max: 6 }) }),
       fc.record({ maxBytes: fc.integer({ min: 0, max: 40 }), n: fc.integer({ min: 0, max: 30 }) }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
         const queue = new BroadcastQueue(2, 1000);
         let plain: Plain[] = [];

@@ -1,6 +1,6 @@
 // @ts-nocheck: test code
 import { assert, assertEquals } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, it } from "node:test";
 import { formatAddress, formatHost, parseAddress, sameBytes } from "./address.ts";
 
@@ -49,13 +49,13 @@ describe("parseAddress()", () => {
     it(`refuses ${JSON.stringify(text)}`, () => assertEquals(parseAddress(text), undefined));
   }
 
-  it("undoes formatAddress() for every endpoint but mapped ones", () => {
+  it("undoes formatAddress() for every endpoint but mapped ones", async () => {
     const addr = fc.oneof(
       fc.uint8Array({ minLength: 4, maxLength: 4 }),
       fc.array(fc.constantFrom(0, 0, 0, 1, 255), { minLength: 16, maxLength: 16 })
         .map((bytes) => Uint8Array.from(bytes)),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(addr, fc.integer({ min: 1, max: 65535 }), (addr, port) => {
         fc.pre(!formatHost(addr)!.startsWith("::ffff:") || addr.length === 4);
         const endpoint = parseAddress(formatAddress({ addr, port })!);

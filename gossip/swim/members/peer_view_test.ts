@@ -1,6 +1,6 @@
 // @ts-nocheck: test code
 import { assert, assertEquals } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, it } from "node:test";
 import { compareNames } from "../../../kit/pure/names.ts";
 import { PeerView } from "./peer_view.ts";
@@ -14,7 +14,7 @@ describe("compareNames()", () => {
     assert("\uffee" > "\u{1f600}");
   });
 
-  it("agrees with the bytes for all strings", () => {
+  it("agrees with the bytes for all strings", async () => {
     const encoder = new TextEncoder();
     const bytewise = (a: string, b: string) => {
       const [x, y] = [encoder.encode(a), encoder.encode(b)];
@@ -26,7 +26,7 @@ describe("compareNames()", () => {
     const name = fc.string({
       unit: fc.constantFrom("a", "b", "é", "\ud7ff", "\ue000", "\uffee", "😀", "𐀀"),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(name, name, (a, b) => {
         assertEquals(Math.sign(compareNames(a, b)), Math.sign(bytewise(a, b)));
       }),

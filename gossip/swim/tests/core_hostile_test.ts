@@ -1,7 +1,7 @@
 // @ts-nocheck: test code
 import { assert, assertEquals } from "@std/assert";
 import { encodeHex } from "@std/encoding";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, it } from "node:test";
 import { Solo } from "./_harness_solo.ts";
 import type { PacketMessage, PushNodeState } from "../messages.ts";
@@ -93,8 +93,8 @@ function checkSound(it: Solo): void {
 }
 
 describe("SwimCore against hostile peers", () => {
-  it("survives any sequence of well-formed messages", () => {
-    fc.assert(
+  it("survives any sequence of well-formed messages", async () => {
+    await fc.assert(
       fc.property(fc.array(message, { maxLength: 40 }), fc.boolean(), (messages, announce) => {
         const it = new Solo({ announceGeneration: announce });
         it.meet(2);
@@ -105,7 +105,7 @@ describe("SwimCore against hostile peers", () => {
     );
   });
 
-  it("survives arbitrary push/pull states", () => {
+  it("survives arbitrary push/pull states", async () => {
     const local = fc.record({
       currentTime: fc.bigInt({ min: 0n, max: 2n ** 64n - 1n }),
       nodeStates: fc.array(
@@ -114,7 +114,7 @@ describe("SwimCore against hostile peers", () => {
       ),
     });
     const userState = fc.oneof(fc.uint8Array({ maxLength: 9 }), local.map(encodeLocalState));
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.array(entry, { maxLength: 8 }),
         userState,
@@ -131,7 +131,7 @@ describe("SwimCore against hostile peers", () => {
     );
   });
 
-  it("survives arbitrary bytes in packets, requests and responses", () => {
+  it("survives arbitrary bytes in packets, requests and responses", async () => {
     const head = fc.constantFrom([], [0xf4, 4, 0x70, 0x72, 0x6f, 0x64]);
     const mutated = fc.tuple(message, fc.nat(), fc.nat({ max: 255 })).map(([each, at, byte]) => {
       const encoded = encodeMessage(each);
@@ -142,7 +142,7 @@ describe("SwimCore against hostile peers", () => {
     const it = new Solo();
     it.meet(2);
     let exchange = 1000;
-    fc.assert(
+    await fc.assert(
       fc.property(head, body, (head, body) => {
         const input = Uint8Array.of(...head, ...body);
         it.input({ type: "packet", bytes: input });

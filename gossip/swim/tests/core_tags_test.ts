@@ -1,6 +1,6 @@
 // @ts-nocheck: test code
 import { assert, assertEquals } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, it } from "node:test";
 import { generationTag } from "../members/generation.ts";
 import type { StateMessage } from "../messages.ts";
@@ -35,11 +35,11 @@ function withPeer(options = {}): Solo {
 }
 
 describe("SwimCore tags", () => {
-  it("round-trip in state messages and local states", () => {
+  it("round-trip in state messages and local states", async () => {
     const time = fc.bigInt(0n, 2n ** 64n - 1n);
     const generation = fc.option(fc.maxSafeNat(), { nil: undefined });
     const tags = fc.record({ json: fc.string({ unit: "binary" }), time, generation });
-    fc.assert(
+    await fc.assert(
       fc.property(time, tags, (time, tags) => {
         const message = { nodeName: "p", newState: 1, time, tags: { ...tags } };
         assertEquals(decodeStateMessage(encodeStateMessage(message)), message);
@@ -50,7 +50,7 @@ describe("SwimCore tags", () => {
     );
   });
 
-  it("converge in any order of declarations, some stripped by relays or of another generation", () => {
+  it("converge in any order of declarations, some stripped by relays or of another generation", async () => {
     const all = [
       declaration(1, "old"),
       declaration(2),
@@ -58,7 +58,7 @@ describe("SwimCore tags", () => {
       declaration(3),
       declaration(3, "former", 6),
     ];
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.shuffledSubarray(all, { minLength: all.length }),
         fc.boolean(),
@@ -131,9 +131,9 @@ describe("SwimCore tags", () => {
 });
 
 describe("SwimCore fingerprints", () => {
-  it("round-trip with and without tags", () => {
+  it("round-trip with and without tags", async () => {
     const fingerprints = fc.integer({ min: 0, max: 2 ** 32 - 1 });
-    fc.assert(
+    await fc.assert(
       fc.property(fingerprints, fc.constantFrom("v", undefined), (fingerprint, tag) => {
         const message = { ...declaration(1, tag), fingerprint };
         assertEquals(decodeStateMessage(encodeStateMessage(message)), message);

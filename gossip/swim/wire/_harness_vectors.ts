@@ -5,7 +5,7 @@
  * @module
  */
 import { decodeHex } from "@std/encoding";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import file from "../../../tests/testdata/memberlist-vectors.json" with { type: "json" };
 import type {
   LocalState,

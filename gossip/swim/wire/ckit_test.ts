@@ -1,7 +1,7 @@
 // @ts-nocheck: test code
 import { assertEquals, assertThrows } from "@std/assert";
 import { decodeHex, encodeHex } from "@std/encoding";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, it } from "node:test";
 import {
   localState,
@@ -45,8 +45,8 @@ describe("encodeStateMessage()", () => {
     );
   });
 
-  it("decodeStateMessage() is the inverse of encodeStateMessage()", () => {
-    fc.assert(
+  it("decodeStateMessage() is the inverse of encodeStateMessage()", async () => {
+    await fc.assert(
       fc.property(stateMessage, (message) => {
         assertEquals(decodeStateMessage(encodeStateMessage(message)), message);
       }),
@@ -69,8 +69,8 @@ describe("encodeLocalState()", () => {
     });
   }
 
-  it("decodeLocalState() is the inverse of encodeLocalState()", () => {
-    fc.assert(
+  it("decodeLocalState() is the inverse of encodeLocalState()", async () => {
+    await fc.assert(
       fc.property(localState, (state) => {
         assertEquals(decodeLocalState(encodeLocalState(state)), state);
       }),

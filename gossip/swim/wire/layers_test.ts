@@ -1,7 +1,7 @@
 // @ts-nocheck: test code
 import { assert, assertEquals, assertThrows } from "@std/assert";
 import { decodeHex, encodeHex } from "@std/encoding";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, it } from "node:test";
 import { vector, vectorBytes } from "./_harness_vectors.ts";
 import { decodeCompound, encodeCompound } from "./compound.ts";
@@ -112,8 +112,8 @@ describe("encrypt()", () => {
     }
   });
 
-  it("decrypt() is the inverse of encrypt() for all key sizes and both versions", () => {
-    fc.assert(
+  it("decrypt() is the inverse of encrypt() for all key sizes and both versions", async () => {
+    await fc.assert(
       fc.property(
         fc.uint8Array({ maxLength: 70 }),
         fc.constantFrom(16, 24, 32),

@@ -1,7 +1,7 @@
 // @ts-nocheck: test code
 import { assert, assertEquals, assertThrows } from "@std/assert";
 import { decodeHex, encodeHex } from "@std/encoding";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, it } from "node:test";
 import type { Alive, PacketMessage, Ping } from "../messages.ts";
 import { messageVectors, packetMessage, vector, vectorBytes } from "./_harness_vectors.ts";
@@ -39,8 +39,8 @@ describe("encodeMessage()", () => {
     assertThrows(() => encodeMessage({ ...alive, port: 65_536 }), RangeError, "port");
   });
 
-  it("decodeMessage() is the inverse of encodeMessage()", () => {
-    fc.assert(
+  it("decodeMessage() is the inverse of encodeMessage()", async () => {
+    await fc.assert(
       fc.property(packetMessage, (message) => {
         assertEquals(decodeMessage(encodeMessage(message)), message);
       }),

@@ -1,7 +1,7 @@
 // @ts-nocheck: test code
 import { assertEquals, assertThrows } from "@std/assert";
 import { decodeHex, encodeHex } from "@std/encoding";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, it } from "node:test";
 import { DecodeError } from "./decode_error.ts";
 import { MsgpackReader, structFields } from "./msgpack_reader.ts";
@@ -209,8 +209,8 @@ describe("MsgpackReader", () => {
 });
 
 describe("ValueScanner", () => {
-  it("scan() finds the same end regardless of chunking", () => {
-    fc.assert(
+  it("scan() finds the same end regardless of chunking", async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 60 }), fc.nat({ max: 9 }), (bytes, step) => {
         const run = (size: number): string => {
           const scanner = new ValueScanner();
@@ -236,8 +236,8 @@ describe("ValueScanner", () => {
 describe("decodeUtf8()", () => {
   const decode = (bytes: Uint8Array): string => decodeUtf8(bytes, 0, bytes.length);
 
-  it("decodeUtf8() is lossless for arbitrary bytes", () => {
-    fc.assert(
+  it("decodeUtf8() is lossless for arbitrary bytes", async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 80 }), (bytes) => {
         assertEquals(encodeUtf8(decode(bytes)), bytes);
       }),
@@ -248,8 +248,8 @@ describe("decodeUtf8()", () => {
     }
   });
 
-  it("decodeUtf8() matches the standard decoder for valid UTF-8", () => {
-    fc.assert(
+  it("decodeUtf8() matches the standard decoder for valid UTF-8", async () => {
+    await fc.assert(
       fc.property(fc.string({ unit: "binary", maxLength: 80 }), (text) => {
         assertEquals(decode(new TextEncoder().encode(text)), text);
       }),

@@ -1,7 +1,7 @@
 // @ts-nocheck: test code
 import { assert, assertEquals, assertThrows } from "@std/assert";
 import { decodeHex, encodeHex } from "@std/encoding";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, it } from "node:test";
 import { encodeFrame, FrameReader } from "../../../transport/frame.ts";
 import type { PacketMessage } from "../messages.ts";
@@ -283,8 +283,8 @@ describe("PacketCodec", () => {
     assertEquals(open({ keyring }, concat(decodeHex("f40470726f64"), old)), [[3], []]);
   });
 
-  it("open() is the inverse of seal(), whatever the settings", () => {
-    fc.assert(
+  it("open() is the inverse of seal(), whatever the settings", async () => {
+    await fc.assert(
       fc.property(
         fc.array(packetMessage, { maxLength: 12 }),
         fc.constantFrom("", "prod", "é"),

@@ -1,7 +1,7 @@
 // @ts-nocheck: test code
 import { assert, assertEquals, assertThrows } from "@std/assert";
 import { decodeHex, encodeHex } from "@std/encoding";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, it } from "node:test";
 import { FrameReader } from "../../../transport/frame.ts";
 import type { StreamMessage } from "../messages.ts";
@@ -231,8 +231,8 @@ describe("StreamCodec", () => {
     assertThrows(() => both.reader(reply).push(decodeHex("0a01400001")), RangeError);
   });
 
-  it("open() is the inverse of seal(), and reader() returns exactly the message", () => {
-    fc.assert(
+  it("open() is the inverse of seal(), and reader() returns exactly the message", async () => {
+    await fc.assert(
       fc.property(
         streamMessage,
         fc.constantFrom("", "prod"),

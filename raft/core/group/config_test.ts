@@ -1,6 +1,6 @@
 // @ts-nocheck: test code
 import { assert, assertEquals, assertThrows } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, it } from "node:test";
 import {
   ConfigDecodeError,
@@ -156,15 +156,15 @@ describe("changedConfig()", () => {
     assertEquals(moved.config.addresses[0], ["a", "a:2"]);
   });
 
-  it("produces only valid configurations", () => {
-    fc.assert(fc.property(initialConfigs, walk, (start, changes) => {
+  it("produces only valid configurations", async () => {
+    await fc.assert(fc.property(initialConfigs, walk, (start, changes) => {
       for (const { after } of transitions(start, changes)) {
         assertEquals(configProblem(after), undefined);
       }
     }));
   });
 
-  it("keeps the quorums of consecutive configurations overlapping", () => {
+  it("keeps the quorums of consecutive configurations overlapping", async () => {
     const majorities = (voters: readonly NodeId[]) =>
       [...Array(1 << voters.length).keys()]
         .map((bits) => voters.filter((_, i) => bits & (1 << i)))
@@ -176,7 +176,7 @@ describe("changedConfig()", () => {
         majorities(config.votersOutgoing).map((other) => [...half, ...other])
       );
     };
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.subarray(names.slice(0, 4), { minLength: 1 }).map((list) => configOf([...list].sort())),
         walk,
@@ -195,8 +195,8 @@ describe("changedConfig()", () => {
     );
   });
 
-  it("reaches the same configuration with every transition mode", () => {
-    fc.assert(fc.property(initialConfigs, change, (start, requested) => {
+  it("reaches the same configuration with every transition mode", async () => {
+    await fc.assert(fc.property(initialConfigs, change, (start, requested) => {
       if (requested.type !== "change") return;
       const outcome = (transition: "auto" | "joint" | "explicit") => {
         const entered = changedConfig(start, { ...requested, transition });
@@ -228,15 +228,15 @@ describe("the configuration encoding", () => {
     assertEquals([...encodeConfig(emptyConfig)], [1, 0, 0, 0]);
   });
 
-  it("round-trips", () => {
-    fc.assert(fc.property(initialConfigs, walk, (start, changes) => {
+  it("round-trips", async () => {
+    await fc.assert(fc.property(initialConfigs, walk, (start, changes) => {
       for (const { after } of transitions(start, changes)) {
         assertEquals(decodeConfig(encodeConfig(after)), after);
       }
     }));
   });
 
-  it("accepts only canonical bytes", () => {
+  it("accepts only canonical bytes", async () => {
     const valid = changedConfig(configOf(["a", "b", "c"]), parseChange("+d ~a ~e"));
     assert(valid.ok);
     const bytes = encodeConfig(valid.config);
@@ -261,7 +261,7 @@ describe("the configuration encoding", () => {
       assertThrows(() => decodeConfig(bytes.subarray(0, at)), ConfigDecodeError);
     }
     assertThrows(() => decodeConfig(new Uint8Array([...bytes, 0])), ConfigDecodeError, "trail");
-    fc.assert(fc.property(fc.uint8Array({ maxLength: 40 }), check));
+    await fc.assert(fc.property(fc.uint8Array({ maxLength: 40 }), check));
     assert(decoded > 0);
   });
 

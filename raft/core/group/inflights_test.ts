@@ -1,6 +1,6 @@
 // @ts-nocheck: test code
 import { assertEquals } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, it } from "node:test";
 import { Inflights } from "./inflights.ts";
 
@@ -32,13 +32,13 @@ describe("Inflights", () => {
     assertEquals(inflights.count, 1);
   });
 
-  it("matches a list model as the ring grows and wraps", () => {
+  it("matches a list model as the ring grows and wraps", async () => {
     const action = fc.oneof(
       fc.record({ add: fc.nat(5), bytes: fc.nat(9) }),
       fc.record({ free: fc.nat(12) }),
       fc.constant({ reset: true }),
     );
-    fc.assert(fc.property(fc.array(action, { maxLength: 60 }), (actions) => {
+    await fc.assert(fc.property(fc.array(action, { maxLength: 60 }), (actions) => {
       const inflights = new Inflights(1000, 1e9);
       let list: [number, number][] = [];
       let last = 0;

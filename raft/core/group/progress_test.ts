@@ -1,6 +1,6 @@
 // @ts-nocheck: test code
 import { assert, assertEquals } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, it } from "node:test";
 import { Inflights } from "./inflights.ts";
 import { Progress } from "./progress.ts";
@@ -79,7 +79,7 @@ describe("Progress", () => {
     }
   });
 
-  it("keeps match below next for any sequence of responses", () => {
+  it("keeps match below next for any sequence of responses", async () => {
     const action = fc.oneof(
       fc.record({ acknowledge: fc.nat(30) }),
       fc.record({ reject: fc.nat(30), hint: fc.nat(30) }),
@@ -102,6 +102,6 @@ describe("Progress", () => {
       }
     });
     const fullWindow = ["replicate", { send: 1 }, { send: 1 }, { acknowledge: 1 }, { send: 1 }];
-    fc.assert(property, { examples: [[fullWindow]] });
+    await fc.assert(property, { examples: [[fullWindow]] });
   });
 });

@@ -1,6 +1,6 @@
 // @ts-nocheck: test code
 import { assertEquals } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, it } from "node:test";
 import { jointVote, majorityValue, majorityVote, type VoteResult } from "./quorum.ts";
 
@@ -46,8 +46,8 @@ describe("majorityValue()", () => {
     }
   });
 
-  it("matches the reference implementation in any order", () => {
-    fc.assert(fc.property(fc.array(fc.nat(20), { maxLength: 12 }), (values) => {
+  it("matches the reference implementation in any order", async () => {
+    await fc.assert(fc.property(fc.array(fc.nat(20), { maxLength: 12 }), (values) => {
       assertEquals(majorityValue([...values], values.length), naiveMajority(values));
     }));
   });
@@ -56,8 +56,8 @@ describe("majorityValue()", () => {
     assertEquals(majorityValue([1, 2, 3, 99, 99], 3), 2);
   });
 
-  it("never increases when a value decreases", () => {
-    fc.assert(fc.property(
+  it("never increases when a value decreases", async () => {
+    await fc.assert(fc.property(
       fc.array(fc.nat(20), { minLength: 1, maxLength: 9 }),
       fc.nat(8),
       (values, at) => {
@@ -71,14 +71,14 @@ describe("majorityValue()", () => {
 });
 
 describe("votes", () => {
-  it("are tallied like the reference implementation", () => {
-    fc.assert(fc.property(half, cast, (voters, votes) => {
+  it("are tallied like the reference implementation", async () => {
+    await fc.assert(fc.property(half, cast, (voters, votes) => {
       assertEquals(majorityVote(voters, votes), naiveVote(voters, votes));
     }));
   });
 
-  it("need both joint majorities, in either order, ignoring an empty set", () => {
-    fc.assert(fc.property(half, half, cast, (a, b, votes) => {
+  it("need both joint majorities, in either order, ignoring an empty set", async () => {
+    await fc.assert(fc.property(half, half, cast, (a, b, votes) => {
       const result = jointVote(a, b, votes);
       assertEquals(jointVote(b, a, votes), result);
       assertEquals(jointVote(a, [], votes), majorityVote(a, votes));

@@ -1,6 +1,6 @@
 // @ts-nocheck: test code
 import { assertEquals, assertStrictEquals } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, it } from "node:test";
 import { generationTag } from "../../../gossip/swim/members/generation.ts";
 import { VERSIONS } from "../../../gossip/swim/members/member.ts";
@@ -25,9 +25,9 @@ const message: fc.Arbitrary<PacketMessage> = fc.tuple(fc.nat({ max: 5 }), fc.nat
 );
 
 describe("Wiretap", () => {
-  it("agrees with the codec for all layers and for truncated packets", () => {
+  it("agrees with the codec for all layers and for truncated packets", async () => {
     const taps = new Map(["", "sim"].map((label) => [label, new Wiretap()]));
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.array(message, { minLength: 1, maxLength: 8 }),
         fc.record({

@@ -1,6 +1,6 @@
 // @ts-nocheck: test code
 import { assert, assertEquals, assertThrows } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, it } from "node:test";
 import { StallDetector, TICK_MS } from "./stall_detector.ts";
 
@@ -114,18 +114,20 @@ describe("StallDetector", () => {
     assertEquals(bench.run(TICK_MS, RESPONDS), []);
   });
 
-  it("never replaces a connection that receives something every two seconds", () => {
+  it("never replaces a connection that receives something every two seconds", async () => {
     const result = fc.constantFrom(RESPONDS, "blocked", "unreachable");
-    fc.assert(fc.property(fc.array(fc.tuple(fc.nat(2_000), fc.boolean(), result)), (steps) => {
-      const bench = new Bench();
-      const connection = bench.open();
-      for (const [gapMs, isUnanswered, result] of steps) {
-        Object.assign(connection, { hasReceived: true, isUnanswered });
-        bench.open();
-        bench.run(gapMs, result);
-      }
-      assert(bench.connections.has(connection));
-    }));
+    await fc.assert(
+      fc.property(fc.array(fc.tuple(fc.nat(2_000), fc.boolean(), result)), (steps) => {
+        const bench = new Bench();
+        const connection = bench.open();
+        for (const [gapMs, isUnanswered, result] of steps) {
+          Object.assign(connection, { hasReceived: true, isUnanswered });
+          bench.open();
+          bench.run(gapMs, result);
+        }
+        assert(bench.connections.has(connection));
+      }),
+    );
   });
 
   it("rejects the result of a check that it did not ask for", () => {

@@ -1,6 +1,6 @@
 // @ts-nocheck: test code
 import { assert, assertEquals, assertRejects } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, it } from "node:test";
 import { systemClock } from "../../../kit/clock.ts";
 import { memoryNetwork } from "../../memory/memory.ts";
@@ -19,8 +19,8 @@ function member(transport: Transport, respond: (request: unknown) => Promise<unk
 const limits = { timeoutMs: 60_000 };
 
 describe("Frames", () => {
-  it("decodes values at any chunk boundaries", () => {
-    fc.assert(fc.property(fc.array(fc.jsonValue()), fc.array(fc.nat(30)), (values, cuts) => {
+  it("decodes values at any chunk boundaries", async () => {
+    await fc.assert(fc.property(fc.array(fc.jsonValue()), fc.array(fc.nat(30)), (values, cuts) => {
       const frames = values.map((value, id) => frameOfText(id, JSON.stringify(value) ?? ""));
       const bytes = Uint8Array.from(frames.flatMap((frame) => [...frame]));
       const reader = new Frames();

@@ -1,6 +1,6 @@
 // @ts-nocheck: test code
 import { assert, assertEquals } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, it } from "node:test";
 import { Log } from "../_harness.ts";
 import { historyOf, isForeignVersion, judgeFork } from "./forks.ts";
@@ -93,11 +93,11 @@ describe("a fork of a Raft cluster", () => {
     assertEquals(judgeFork(second, first), { hasForgotten: false, wins: false });
   });
 
-  it("is never found between states of one history, also if some gaps are not recorded", () => {
+  it("is never found between states of one history, also if some gaps are not recorded", async () => {
     const steps = fc.array(fc.tuple(fc.integer({ min: 0, max: 500 }), fc.boolean()), {
       maxLength: 50,
     });
-    fc.assert(fc.property(steps, fc.nat(), (steps, pick) => {
+    await fc.assert(fc.property(steps, fc.nat(), (steps, pick) => {
       const log = upgraded();
       const states = [log.state];
       for (const [skip] of steps) {
@@ -134,7 +134,7 @@ describe("a fork of a Raft cluster", () => {
     ]]]);
   });
 
-  it("is judged without an error for any history that a hello passes", () => {
+  it("is judged without an error for any history that a hello passes", async () => {
     const hello = (history) => ({
       ...{ name: "b", processId: "p", addr: "b:1", clusterName: "c", incarnation: 1 },
       ...{ minClusterSize: 1, seeds: [], probers: [], disk: true },
@@ -152,7 +152,7 @@ describe("a fork of a Raft cluster", () => {
       readHello({ ...hello(), cluster: { ...hello().cluster, commitIndex } })?.cluster.commitIndex;
     assertEquals([7, "7", null, 0.5].map(committing), [7, undefined, undefined, undefined]);
     assertEquals(readHello(hello({ ...older.history, gaps: [[1, "2"]] })), undefined);
-    fc.assert(fc.property(history, (history) => {
+    await fc.assert(fc.property(history, (history) => {
       const cluster = readHello(hello(history))?.cluster;
       if (cluster) judgeFork(older, { ...cluster, member: "b~1" });
     }));

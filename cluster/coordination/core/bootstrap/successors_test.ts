@@ -1,6 +1,6 @@
 // @ts-nocheck: test code
 import { assert, assertEquals } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, it } from "node:test";
 import { forkOf, forkSuffix, generationTag } from "../generation.ts";
 import { isAfter, nextId } from "./hello.ts";
@@ -92,8 +92,8 @@ describe("a member that sees a later generation", () => {
 });
 
 describe("a cluster id", () => {
-  it("records a fork for one generation", () => {
-    fc.assert(fc.property(fc.maxSafeNat(), fc.maxSafeNat(), (term, index) => {
+  it("records a fork for one generation", async () => {
+    await fc.assert(fc.property(fc.maxSafeNat(), fc.maxSafeNat(), (term, index) => {
       const id = nextId(NEW, "0a") + forkSuffix(NEW, { term, index });
       assertEquals(forkOf(id), { parentTag: generationTag(NEW), term, index });
       assert(isAfter(id, NEW) && isAfter(nextId(id), id));

@@ -1,6 +1,6 @@
 // @ts-nocheck: test code
 import { assert, assertEquals } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, it } from "node:test";
 import { nextVoterChange } from "./voters.ts";
 
@@ -34,12 +34,12 @@ function zonesOf(letters, count) {
 }
 
 describe("the voters", () => {
-  it("are as many as ever, with an established majority where one is possible", () => {
+  it("are as many as ever, with an established majority where one is possible", async () => {
     const member = fc.record({
       onProbation: fc.boolean(),
       zone: fc.constantFrom(undefined, "a", "b", "c"),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.array(member, { minLength: 3, maxLength: 10 }),
         fc.constantFrom(1, 3, 5),

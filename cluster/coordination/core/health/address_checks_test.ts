@@ -1,7 +1,7 @@
 // @ts-nocheck: test code
 import { describe, it } from "node:test";
 import { assert, assertEquals, assertMatch } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { AddressChecks, readVisit } from "./address_checks.ts";
 
 describe("AddressChecks", () => {
@@ -61,10 +61,10 @@ describe("readVisit", () => {
     }
   });
 
-  it("returns only what the checks can record", () => {
+  it("returns only what the checks can record", async () => {
     const changed = fc.tuple(fc.constantFrom(...Object.keys(visit)), fc.jsonValue())
       .map(([key, value]) => ({ ...visit, [key]: value }));
-    fc.assert(fc.property(fc.oneof(fc.jsonValue(), changed), (value) => {
+    await fc.assert(fc.property(fc.oneof(fc.jsonValue(), changed), (value) => {
       const read = readVisit(value);
       if (read === undefined) return;
       for (const key of ["processId", "clusterName", "addr"]) {

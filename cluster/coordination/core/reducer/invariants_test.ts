@@ -1,6 +1,6 @@
 // @ts-nocheck: test code
 import { assert, assertThrows } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, it } from "node:test";
 import { InvariantError } from "../../../../kit/pure/assert.ts";
 import { Log, randomHistory } from "../_harness.ts";
@@ -31,8 +31,8 @@ describe("the reducer's assertions", () => {
   const bootstrap = { type: "bootstrap" };
   const restarted = { members: [], rebootstrapped: true };
 
-  it("hold for any commands, however unwise", () => {
-    fc.assert(fc.property(fc.nat(), (seed) => void randomHistory(seed)), { numRuns: 40 });
+  it("hold for any commands, however unwise", async () => {
+    await fc.assert(fc.property(fc.nat(), (seed) => void randomHistory(seed)), { numRuns: 40 });
   });
 
   it("blame no command for a state that was stored broken", () => {

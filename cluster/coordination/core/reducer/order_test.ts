@@ -1,6 +1,6 @@
 // @ts-nocheck: test code
 import { assert, assertEquals, assertStrictEquals } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, it } from "node:test";
 import { Log } from "../_harness.ts";
 import { MAX_ORDER_RECORDS } from "./order.ts";
@@ -37,17 +37,17 @@ const KINDS = [
 ];
 
 describe("reduce() with ordered commands", () => {
-  it("leaves each subject as its sender's last command set it, however copies arrive", () => {
+  it("leaves each subject as its sender's last command set it, however copies arrive", async () => {
     const copies = fc.array(fc.nat(3 * KINDS.length - 1), { size: "medium" });
     const commands = [1, 2, 3].flatMap((n) => KINDS.map(([commandOf]) => commandOf(n)))
       .map((command, at) => ({ ...command, order: ["client", at + 1] }));
     const inOrder = logAt();
     for (const command of commands) inOrder.do({ ...command, order: undefined });
     const all = fc.shuffledSubarray([...commands.keys()], { minLength: commands.length });
-    fc.assert(
-      fc.property(copies, all, copies, (...arrivals) => {
+    await fc.assert(
+      fc.property(copies, all, copies, (before, each, after) => {
         const log = logAt();
-        for (const at of arrivals.flat()) assert(log.do(commands[at]).done);
+        for (const at of [...before, ...each, ...after]) assert(log.do(commands[at]).done);
         for (const [, read] of KINDS) assertEquals(read(log.state), read(inOrder.state));
       }),
       { seed: 1 },

@@ -1,6 +1,6 @@
 // @ts-nocheck: test code
 import { assert, assertEquals } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, it } from "node:test";
 import { Log, profile } from "../_harness.ts";
 import type { Command, PartitionChange } from "../commands.ts";
@@ -233,7 +233,7 @@ describe("reduce()", () => {
     assert(lagging[0]!.addedVersion > addedVersion);
   });
 
-  it("keeps its invariants under any sequence of commands", () => {
+  it("keeps its invariants under any sequence of commands", async () => {
     const member = fc.constantFrom("a~1", "a~2", "b~1", "c~1");
     const partition = fc.nat(3);
     const some = fc.uniqueArray(member, { maxLength: 3 });
@@ -294,7 +294,7 @@ describe("reduce()", () => {
         atMs: fc.nat(100),
       }),
     ) as fc.Arbitrary<Command>;
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(command, { maxLength: 60 }), (commands) => {
         const log = new Log().bootstrap(4);
         const tokens = [0, 0, 0, 0];

@@ -1,6 +1,6 @@
 // @ts-nocheck: test code
 import { assert, assertEquals } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, it } from "node:test";
 import { Log, settle } from "../_harness.ts";
 import { memberNamed } from "../state.ts";
@@ -29,9 +29,9 @@ const extras = ({ partitions }, replicas = 3) =>
   partitions.filter(({ inSync }) => inSync.length > replicas);
 
 describe("members on probation", () => {
-  it("get their share, and leave each partition on an established member", () => {
+  it("get their share, and leave each partition on an established member", async () => {
     const sizes = [[1, 5], [1, 8], [2, 3]].map(([min, max]) => fc.integer({ min, max }));
-    fc.assert(
+    await fc.assert(
       fc.property(...sizes, (old, added, replicas) => {
         const { log: { state }, control } = deployed({
           old,

@@ -1,6 +1,6 @@
 // @ts-nocheck: test code
 import { assert, assertEquals, assertLessOrEqual } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, it } from "node:test";
 import { Log, settle } from "../_harness.ts";
 import { BALANCE_DELAY_MS, Rebalancer } from "./rebalancer.ts";
@@ -203,13 +203,13 @@ describe("Rebalancer", () => {
     assertEquals(shares(log.state), { a: [0, 12], b: [6, 12], c: [6, 12] });
   });
 
-  it("converges to a balanced table after any joins, departures and crashes", () => {
+  it("converges to a balanced table after any joins, departures and crashes", async () => {
     const step = fc.record({
       what: fc.constantFrom("join", "join", "leave", "end", "evict"),
       who: fc.nat(5),
       hasAppData: fc.boolean(),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.array(step, { maxLength: 14 }),
         fc.integer({ min: 1, max: 3 }),

@@ -1,7 +1,7 @@
 // @ts-nocheck: test code
 import { describe, it } from "node:test";
 import { assert, assertEquals } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { FailoverBound, LeaseExtensions } from "./lease_extensions.ts";
 
 const SHORT = { configuredMs: 1_000, wantedMs: 1_000 };
@@ -43,12 +43,12 @@ describe("LeaseExtensions", () => {
     assertEquals(extensions.adjust(recordOf(3_000), SHORT, 7_199), undefined);
   });
 
-  it("never has a record that is shorter than a valid lease, however late commands commit", () => {
+  it("never has a record that is shorter than a valid lease, however late commands commit", async () => {
     const step = fc.tuple(
       fc.constantFrom("short", "long", "longer", "commit", "commit", "lose", "elect"),
       fc.constantFrom(0, 300, 3_000),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 60, size: "max" }), (steps) => {
         let extensions = new LeaseExtensions(0);
         let [nowMs, recordedMs] = [0, 1_000];

@@ -1,6 +1,6 @@
 // @ts-nocheck: test code
 import { assert, assertEquals } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, it } from "node:test";
 import {
   compareHistory,
@@ -21,10 +21,10 @@ const changed = ({ state, ...rest }: Document): Document => ({
 });
 
 describe("the history of a cluster in etcd", () => {
-  it("detects exactly what a restore has lost, with any clocks and controllers", () => {
+  it("detects exactly what a restore has lost, with any clocks and controllers", async () => {
     // A command, or a new controller with a wrong clock.
     const steps = fc.array(fc.option(fc.integer({ min: -5_000, max: 5_000 }), { freq: 2 }));
-    fc.assert(
+    await fc.assert(
       fc.property(steps, steps, fc.nat(), (before, after, cut) => {
         let draws = 0;
         const step = (stored: Document, skewMs: number | null) =>

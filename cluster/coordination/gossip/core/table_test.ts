@@ -1,6 +1,6 @@
 // @ts-nocheck: test code
 import { assert, assertEquals, assertLessOrEqual } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, it } from "node:test";
 import { ANNOUNCEMENT } from "../../codec.ts";
 import { encodeBitmap, isComplete, parseAnnouncement } from "./announcement.ts";
@@ -18,8 +18,8 @@ const members = fc.array(
 ).map((list) => list.map((one, i): EligibleMember => ({ name: `m${i}`, ...one })));
 
 describe("the partition table without consensus", () => {
-  it("depends on the members alone, not on their order", () => {
-    fc.assert(
+  it("depends on the members alone, not on their order", async () => {
+    await fc.assert(
       fc.property(
         members.chain((all) =>
           fc.tuple(fc.constant(all), fc.shuffledSubarray(all, { minLength: all.length }))

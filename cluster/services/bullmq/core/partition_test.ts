@@ -1,6 +1,6 @@
 // @ts-nocheck: test code
 import { assert, assertEquals, assertMatch } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, it } from "node:test";
 import { memoryAt, newJob, randomOf, TestPartition } from "./_harness.ts";
 import { READS, WRITES } from "./commands.ts";
@@ -145,7 +145,7 @@ describe("BullmqPartition", () => {
     assertEquals(responses, [[{ hasMissed: true }], [{}], [{}], [["1"]]]);
   });
 
-  it("refuses malformed commands one by one, and never throws", () => {
+  it("refuses malformed commands one by one, and never throws", async () => {
     const partition = new TestPartition();
     const names = fc.constantFrom(...Object.keys({ ...READS, ...WRITES }), "toString", 7);
     const int = randomOf(1);
@@ -155,7 +155,7 @@ describe("BullmqPartition", () => {
       const key = keys[int(keys.length)];
       return Object.assign(structuredClone(value), key && { [key]: damage(value[key], junk) });
     };
-    fc.assert(
+    await fc.assert(
       fc.property(
         names,
         fc.array(fc.jsonValue(), { maxLength: 4 }),

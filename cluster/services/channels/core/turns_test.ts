@@ -1,13 +1,13 @@
 // @ts-nocheck: test code
 import { assert, assertEquals } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, it } from "node:test";
 import { Turns } from "./turns.ts";
 
 describe("the turns of publishers", () => {
-  it("keep the order of each publisher and of each channel, also across a reset", () => {
+  it("keep the order of each publisher and of each channel, also across a reset", async () => {
     const step = fc.tuple(fc.nat(2), fc.nat(2), fc.nat(5));
-    fc.assert(fc.property(fc.array(step, { size: "+1" }), (steps) => {
+    await fc.assert(fc.property(fc.array(step, { size: "+1" }), (steps) => {
       const turns = new Turns(), earlier = [];
       for (const [origin, channel, reset] of steps) {
         if (reset === 0) turns.reset();

@@ -1,6 +1,6 @@
 // @ts-nocheck: test code
 import { assert, assertEquals, assertThrows } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { Buffer } from "node:buffer";
 import { describe, it } from "node:test";
 import { Reader, Writer } from "../../../../transport/rpc/encoding.ts";
@@ -45,17 +45,17 @@ function decode(codec, bytes) {
 }
 
 describe("the codecs of channels", () => {
-  it("round-trip every request, and refuse each truncation of it", () => {
-    fc.assert(fc.property(requests, fc.nat(), ([codec, value], at) => {
+  it("round-trip every request, and refuse each truncation of it", async () => {
+    await fc.assert(fc.property(requests, fc.nat(), ([codec, value], at) => {
       const bytes = encode(codec, value);
       assertEquals(decode(codec, bytes), value);
       assertThrows(() => decode(codec, bytes.subarray(0, at % bytes.length)), RangeError);
     }));
   });
 
-  it("read damaged bytes as a well-formed request, or throw a RangeError", () => {
+  it("read damaged bytes as a well-formed request, or throw a RangeError", async () => {
     const damage = fc.array(fc.tuple(fc.nat(), fc.nat(255)), { minLength: 1 });
-    fc.assert(
+    await fc.assert(
       fc.property(requests, damage, ([codec, value], changes) => {
         const bytes = encode(codec, value);
         for (const [at, byte] of changes) bytes[at % bytes.length] = byte;
@@ -71,9 +71,9 @@ describe("the codecs of channels", () => {
     );
   });
 
-  it("append the messages' numbers to what earlier releases read", () => {
+  it("append the messages' numbers to what earlier releases read", async () => {
     const codec = PUBLISH.request, sequences = fc.array(fc.maxSafeNat(), { minLength: 1 });
-    fc.assert(fc.property(text, fc.maxSafeNat(), sequences, (text, origin, sequences) => {
+    await fc.assert(fc.property(text, fc.maxSafeNat(), sequences, (text, origin, sequences) => {
       const plain = encode(codec, sequences.map(() => ({ channel: "c", text })));
       const numbered = sequences.map((sequence) => ({ channel: "c", text, origin, sequence }));
       const bytes = encode(codec, numbered);
@@ -81,9 +81,9 @@ describe("the codecs of channels", () => {
     }));
   });
 
-  it("append the orders of clients' messages to those numbers", () => {
+  it("append the orders of clients' messages to those numbers", async () => {
     const codec = PUBLISH.request, order = fc.tuple(fc.string(), fc.maxSafeNat());
-    fc.assert(
+    await fc.assert(
       fc.property(
         order,
         order,

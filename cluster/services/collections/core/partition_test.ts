@@ -1,6 +1,6 @@
 // @ts-nocheck: test code
 import { assert, assertEquals } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, it } from "node:test";
 import { MAX_TTL_MS, operation } from "../../../store/core/operation.ts";
 import { LIST, SET, TestPartition } from "./_harness.ts";
@@ -63,7 +63,7 @@ function check(key, steps, model) {
 }
 
 describe("a list", () => {
-  it("behaves as an array with a deadline, whatever a failover or a sweep interrupts", () => {
+  it("behaves as an array with a deadline, whatever a failover or a sweep interrupts", async () => {
     const items = fc.tuple(amount, fc.nat()).map(([count, from]) => range(count, from));
     const steps = fc.array(
       fc.oneof(
@@ -83,7 +83,7 @@ describe("a list", () => {
       ),
       { maxLength: 60, size: "max" },
     );
-    fc.assert(
+    await fc.assert(
       fc.property(steps, (steps) =>
         check(
           LIST,
@@ -206,7 +206,7 @@ describe("a list", () => {
 });
 
 describe("a set", () => {
-  it("behaves as sorted rows with a deadline, whatever a failover or a sweep interrupts", () => {
+  it("behaves as sorted rows with a deadline, whatever a failover or a sweep interrupts", async () => {
     const score = fc.constantFrom(-1.5, 0, 1, 2), item = fc.nat(800).map(String);
     const items = fc.oneof(
       fc.array(item, { maxLength: 4 }),
@@ -235,7 +235,7 @@ describe("a set", () => {
       { maxLength: 40, size: "max" },
     );
     const compare = (a, b) => a[1] - b[1] || (a[0] < b[0] ? -1 : +(a[0] > b[0]));
-    fc.assert(
+    await fc.assert(
       fc.property(steps, (steps) =>
         check(SET, steps, (rows, step) => {
           const { type, min = -Infinity, max = Infinity, after, reverse } = step, { length } = rows;
@@ -390,9 +390,9 @@ describe("a load", () => {
 });
 
 describe("the decoders", () => {
-  it("find the key of each item, whatever it contains", () => {
+  it("find the key of each item, whatever it contains", async () => {
     const name = fc.string({ unit: fc.constantFrom("\0", " ", "1", "i", "k", "\ud800") });
-    fc.assert(fc.property(name, fc.nat(), name, (key, body, name) => {
+    await fc.assert(fc.property(name, fc.nat(), name, (key, body, name) => {
       const headerKey = headerKeyOf("\x01set:s\0", key),
         entryKey = itemPrefixOf(headerKey, body) + name;
       assertEquals(parseItemKey(entryKey), { headerKey, body, name });
@@ -409,7 +409,7 @@ describe("the decoders", () => {
     assertEquals([...reads, ...writes].filter(isQuery), reads);
   });
 
-  it("read the compact commands as they were written", () => {
+  it("read the compact commands as they were written", async () => {
     const unit = fc.constantFrom("\n", " ", "1", "a", "p", "\ud800");
     const score = fc.double({ noNaN: true, noDefaultInfinity: true }).map((one) => one + 0);
     const add = command("add", { items: fc.tuple(fc.string({ unit })), score, ttlMs });
@@ -421,7 +421,7 @@ describe("the decoders", () => {
       limit: optional(fc.maxSafeNat()),
       reverse: fc.constant(undefined),
     });
-    fc.assert(fc.property(fc.oneof(add, push, query, slice), (sent) => {
+    await fc.assert(fc.property(fc.oneof(add, push, query, slice), (sent) => {
       const kind = ["add", "score"].includes(sent.type) ? "set" : "list";
       assertEquals(parseCommand(encodeCommand(sent), kind), { ...sent });
     }));
@@ -440,7 +440,7 @@ describe("the decoders", () => {
     }
   });
 
-  it("refuse a command that no handle sends, and change nothing", () => {
+  it("refuse a command that no handle sends, and change nothing", async () => {
     const partition = new TestPartition();
     const types = fc.constantFrom("push", "add", "take", "range", "slice", "drop", "constructor");
     const fields = fc.dictionary(
@@ -453,7 +453,7 @@ describe("the decoders", () => {
       fc.json(),
       fc.tuple(types, fields).map(([type, more]) => JSON.stringify({ type, ...more })),
     );
-    fc.assert(fc.property(texts, fc.constantFrom(LIST, SET), (text, key) => {
+    await fc.assert(fc.property(texts, fc.constantFrom(LIST, SET), (text, key) => {
       const sent = operation("call", key, text);
       const { writes, result } = partition.core.call(sent, partition.now, false);
       if (result === FAILURES.malformed) assertEquals(writes, []);

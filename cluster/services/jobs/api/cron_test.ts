@@ -1,7 +1,7 @@
 // @ts-nocheck: test code
 import { assertEquals, assertThrows } from "@std/assert";
 import { CronPattern } from "croner";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, it } from "node:test";
 import { Cluster } from "../../../mod.ts";
 import { normalizeCron } from "../core/cron_syntax.ts";
@@ -38,7 +38,7 @@ describe("cron expressions", () => {
     });
   }
 
-  it("keeps strict expressions unchanged, and agrees with croner's lenient mode", () => {
+  it("keeps strict expressions unchanged, and agrees with croner's lenient mode", async () => {
     const value = fc.oneof(
       fc.nat(6),
       fc.nat(32),
@@ -52,7 +52,7 @@ describe("cron expressions", () => {
       const lenient = valuesOf(cron, { sloppyRanges: true });
       if (lenient && valuesOf(normalized)) assertEquals(valuesOf(normalized), lenient);
     });
-    fc.assert(law, { seed: 1, numRuns: 1_000 });
+    await fc.assert(law, { seed: 1, numRuns: 1_000 });
   });
 
   it("rejects ambiguous input and names the cause", () => {

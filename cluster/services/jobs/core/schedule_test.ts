@@ -1,11 +1,11 @@
 // @ts-nocheck: test code
 import { assert, assertEquals } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, it } from "node:test";
 import { dueTimesBetween, MAX_COUNTED } from "./schedule.ts";
 
 describe("dueTimesBetween()", () => {
-  it("counts periodic due times and finds the latest, in a bounded number of steps", () => {
+  it("counts periodic due times and finds the latest, in a bounded number of steps", async () => {
     const period = fc.integer({ min: 1, max: 1e7 });
     const law = fc.property(period, fc.nat(), fc.nat(), (periodMs, afterMs, spanMs) => {
       let steps = 0;
@@ -18,6 +18,6 @@ describe("dueTimesBetween()", () => {
       });
       assert(steps < MAX_COUNTED + 40);
     });
-    fc.assert(law, { seed: 1, numRuns: 500 });
+    await fc.assert(law, { seed: 1, numRuns: 500 });
   });
 });

@@ -1,6 +1,6 @@
 // @ts-nocheck: test code
 import { assert, assertEquals, assertRejects } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, it } from "node:test";
 import { AppendedNames, numberOf } from "../owner/appended_names.ts";
 import { range, TestCluster } from "./_harness.ts";
@@ -23,9 +23,9 @@ const storedKeys = ({ runtime }) =>
   [...runtime.data.replicas.all.values()].flatMap(({ replica }) => replica.entries.keys());
 
 describe("objects: appended names", () => {
-  it("only grow, and are consecutive while any is stored, whatever is deleted and whenever it reloads", () => {
+  it("only grow, and are consecutive while any is stored, whatever is deleted and whenever it reloads", async () => {
     const steps = fc.array(fc.tuple(fc.nat(5), fc.nat(9)), { maxLength: 60, size: "max" });
-    fc.assert(
+    await fc.assert(
       fc.property(steps, (steps) => {
         const stored = new Set(), marks = { record: null, highWaterMark: 0 };
         let names = new AppendedNames({ count: 0, highest: 0 }, marks), last = 0;

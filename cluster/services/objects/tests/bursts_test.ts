@@ -1,6 +1,6 @@
 // @ts-nocheck: test code
 import { assert, assertEquals, assertLessOrEqual } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, it } from "node:test";
 import { Client } from "../../../../sim/objects/client.ts";
 import { internalsOf } from "../../../member/internals.ts";
@@ -339,14 +339,16 @@ describe("the messages of one turn", () => {
     assertLessOrEqual(sentBytes, 2 * 2 * 8_192 + 100 * 100);
   });
 
-  it("keep the order of each socket", () => {
+  it("keep the order of each socket", async () => {
     const middle = (text) => `${"x".repeat(999)}${text}`.padEnd(9_000);
     const data = fc.constantFrom("a", "b", "", Uint8Array.of(97), middle("a"), middle("b"));
-    fc.assert(fc.property(fc.array(fc.tuple(fc.nat(3), data), { size: "medium" }), (messages) => {
-      for (const [id, { received }] of send(messages).sockets) {
-        assertEquals(received, messages.filter(([to]) => to === id).map(([, data]) => data));
-      }
-    }));
+    await fc.assert(
+      fc.property(fc.array(fc.tuple(fc.nat(3), data), { size: "medium" }), (messages) => {
+        for (const [id, { received }] of send(messages).sockets) {
+          assertEquals(received, messages.filter(([to]) => to === id).map(([, data]) => data));
+        }
+      }),
+    );
   });
 
   it("do not overtake a change of the route", () => {

@@ -1,6 +1,6 @@
 // @ts-nocheck: test code
 import { assert, assertEquals, assertInstanceOf, assertRejects } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { Hono } from "hono";
 import { HTTPException } from "hono/http-exception";
 import { describe, it } from "node:test";
@@ -89,9 +89,9 @@ describe("objects: errors of methods", () => {
     assertEquals([...bytes.subarray(4, old.length)], old.slice(4));
   });
 
-  it("decode to an Error, whatever was thrown and however the details are damaged", () => {
+  it("decode to an Error, whatever was thrown and however the details are damaged", async () => {
     const anything = fc.anything({ withNullPrototype: true, withBigInt: true, withMap: true });
-    fc.assert(
+    await fc.assert(
       fc.property(anything, fc.nat(), fc.json(), (thrown, position, json) => {
         const { error, details } = encodeError(thrown);
         const at = position % (details.length + 1);

@@ -1,6 +1,6 @@
 // @ts-nocheck: test code
 import { assertEquals, assertInstanceOf, assertThrows } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, it } from "node:test";
 import { Decoder, Encoder } from "./codec.ts";
 import { type Message, MESSAGES } from "./messages.ts";
@@ -31,9 +31,9 @@ const messages = fc.array(
 );
 
 describe("objects: message codec", () => {
-  it("round-trips messages, however the stream is chunked", () => {
+  it("round-trips messages, however the stream is chunked", async () => {
     const [encoder, decoder] = [new Encoder(), new Decoder()];
-    fc.assert(
+    await fc.assert(
       fc.property(messages, fc.integer({ min: 1, max: 99 }), (sent, step) => {
         const bytes = encoder.encode(sent);
         const read = [];
@@ -46,9 +46,9 @@ describe("objects: message codec", () => {
     );
   });
 
-  it("decodes corrupt input or throws a RangeError", () => {
+  it("decodes corrupt input or throws a RangeError", async () => {
     assertThrows(() => new Decoder().decode(new Uint8Array(4).fill(255)), RangeError);
-    fc.assert(
+    await fc.assert(
       fc.property(messages, fc.nat(), fc.nat(255), (sent, at, byte) => {
         const bytes = new Encoder().encode(sent);
         bytes[at % bytes.length] = byte;

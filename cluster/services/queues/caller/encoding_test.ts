@@ -1,6 +1,6 @@
 // @ts-nocheck: test code
 import { assert, assertEquals, assertThrows } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { Buffer } from "node:buffer";
 import { describe, it } from "node:test";
 import { isQueuePolicy } from "../../../coordination/core/reducer/queues.ts";
@@ -20,19 +20,22 @@ const anything = fc.anything({
   withBoxedValues: true,
   withTypedArray: true,
 });
-const check = (...property) => fc.assert(fc.property(...property), { seed: 46, numRuns: 300 });
+const RUNS = { seed: 46, numRuns: 300 };
 
 describe("the data of a task", () => {
-  it("is encoded as in a store, if that accepts it", () => {
-    check(anything, (part) => {
-      const value = [part, Buffer.from("a")];
-      const text = encodeData(value);
-      let stored = text;
-      try {
-        stored = encodeValue(value, { state: { level: 2 } });
-      } catch { /* It takes its JSON form. */ }
-      assertEquals([text, decodeMutable(text)[1]], [stored, value[1]]);
-    });
+  it("is encoded as in a store, if that accepts it", async () => {
+    await fc.assert(
+      fc.property(anything, (part) => {
+        const value = [part, Buffer.from("a")];
+        const text = encodeData(value);
+        let stored = text;
+        try {
+          stored = encodeValue(value, { state: { level: 2 } });
+        } catch { /* It takes its JSON form. */ }
+        assertEquals([text, decodeMutable(text)[1]], [stored, value[1]]);
+      }),
+      RUNS,
+    );
   });
 
   it("takes its JSON form otherwise", () => {
@@ -100,19 +103,22 @@ describe("the failure of a task", () => {
     assert(encodeFailure(error)[1].length <= MAX_DETAILS_LENGTH);
   });
 
-  it("is readable, whatever was thrown or stored", () => {
-    check(anything, fc.json(), (thrown, details) => {
-      for (
-        const { name, message } of [kept(thrown), failureOf("", details), thrownOf("", details)]
-      ) {
-        assertEquals([typeof name, typeof message], ["string", "string"]);
-      }
-    });
+  it("is readable, whatever was thrown or stored", async () => {
+    await fc.assert(
+      fc.property(anything, fc.json(), (thrown, details) => {
+        for (
+          const { name, message } of [kept(thrown), failureOf("", details), thrownOf("", details)]
+        ) {
+          assertEquals([typeof name, typeof message], ["string", "string"]);
+        }
+      }),
+      RUNS,
+    );
   });
 });
 
 describe("the policy of a queue", () => {
-  it("is valid for the controller if its options were accepted", () => {
+  it("is valid for the controller if its options were accepted", async () => {
     const number = fc.constantFrom(undefined, 1, 2, 7, 0, 0.5, 1e300, Infinity, null, "1");
     const options = fc.oneof(
       fc.dictionary(fc.constantFrom("keepResultMs", "keepFailedMs", "maxBytes"), number),
@@ -123,13 +129,16 @@ describe("the policy of a queue", () => {
         }, { requiredKeys: [] }),
       }),
     );
-    check(options, (options) => {
-      try {
-        assert(isQueuePolicy(policyOf(options) ?? {}));
-      } catch (error) {
-        assert(error.message.startsWith("Cannot use a queue"), error);
-      }
-    });
+    await fc.assert(
+      fc.property(options, (options) => {
+        try {
+          assert(isQueuePolicy(policyOf(options) ?? {}));
+        } catch (error) {
+          assert(error.message.startsWith("Cannot use a queue"), error);
+        }
+      }),
+      RUNS,
+    );
     for (
       const policy of [null, { rate: null }, { rate: { limit: 1 } }, { concurrency: 0 }, {
         keepFailedMs: -1,

@@ -1,7 +1,7 @@
 // @ts-nocheck: test code
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { describe, it } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { localQueues } from "../inventory.ts";
 import { ClusterError } from "../../../coordination/errors.ts";
 import { WorkerRelay } from "../engine/worker_relay.ts";
@@ -253,6 +253,6 @@ describe("a client's worker", () => {
       partition: fc.nat(5),
       text: fc.json(),
     });
-    await fc.assert(fc.asyncProperty(requests, refused), { seed: 1 });
+    await fc.assert(fc.property(requests, refused), { seed: 1 });
   });
 });

@@ -1,7 +1,7 @@
 // @ts-nocheck: test code
 import { assert, assertEquals } from "@std/assert";
 import { describe, it } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { ClaimExpiry } from "./claim_expiry.ts";
 import { ClaimLeases } from "./claim_leases.ts";
 
@@ -42,12 +42,12 @@ describe("a leader's lease on a claim", () => {
     ], [false, false, true]);
   });
 
-  it("outlasts that of a client whose clock is 10 % slow, whichever renewals get through", () => {
+  it("outlasts that of a client whose clock is 10 % slow, whichever renewals get through", async () => {
     const steps = fc.array(
       fc.tuple(fc.nat(600), fc.constantFrom("lost", "arrives", "confirmed", "lost")),
       { minLength: 30 },
     );
-    fc.assert(
+    await fc.assert(
       fc.property(steps, (all) => {
         const [leader, worker] = [new ClaimExpiry(), new ClaimLeases(1_000, Infinity)];
         const lease = worker.open(1, "outages", 0), claim = [1, 2, 7, lease.lengthMs];

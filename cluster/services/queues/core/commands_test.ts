@@ -1,6 +1,6 @@
 // @ts-nocheck: test code
 import { assert, assertEquals } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, it } from "node:test";
 import { newReplica } from "../../../store/core/_harness.ts";
 import { END_CURSOR } from "../../../store/core/entries.ts";
@@ -134,16 +134,18 @@ describe("the commands of a queue", () => {
     }
   });
 
-  it("execute or reject a damaged batch", () => {
+  it("execute or reject a damaged batch", async () => {
     const fields = fc.dictionary(fc.constantFrom(...Object.keys(BATCH)), fc.jsonValue(), {
       maxKeys: 1,
     });
-    fc.assert(fc.property(fields, fc.constantFrom("", "\n", "\n1", "\n1\n2"), (fields, lines) => {
-      const batch = decodeCommand(JSON.stringify({ queue: "q", ...BATCH, ...fields }) + lines);
-      if (batch !== undefined) {
-        assertEquals(new Partition().run(batch).writes.length, new Set(batch.names).size);
-      }
-    }));
+    await fc.assert(
+      fc.property(fields, fc.constantFrom("", "\n", "\n1", "\n1\n2"), (fields, lines) => {
+        const batch = decodeCommand(JSON.stringify({ queue: "q", ...BATCH, ...fields }) + lines);
+        if (batch !== undefined) {
+          assertEquals(new Partition().run(batch).writes.length, new Set(batch.names).size);
+        }
+      }),
+    );
   });
 
   it("are rejected if any one field is invalid", () => {

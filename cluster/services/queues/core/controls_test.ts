@@ -1,6 +1,6 @@
 // @ts-nocheck: test code
 import { assert, assertEquals } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, it } from "node:test";
 import { nameOf, Partition } from "./_harness.ts";
 import { KEYED, KEYLESS } from "./commands.ts";
@@ -208,12 +208,12 @@ describe("fairness", () => {
 });
 
 describe("the rate limit of a key", () => {
-  it("holds in every window, delays by at most 1/32 of it, and keeps a bounded log", () => {
+  it("holds in every window, delays by at most 1/32 of it, and keeps a bounded log", async () => {
     const rates = fc.record({
       limit: fc.integer({ min: 1, max: 90 }),
       windowMs: fc.integer({ min: 1, max: 900 }),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(rates, fc.array(fc.nat(12), { minLength: 200 }), (rate, gapsMs) => {
         const [grants, times] = [[], []];
         for (const gapMs of gapsMs) {

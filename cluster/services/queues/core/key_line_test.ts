@@ -1,15 +1,15 @@
 // @ts-nocheck: test code
 import { assertEquals } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { it } from "node:test";
 import { Partition } from "./_harness.ts";
 
-it("runs an unordered key's due tasks by priority, whatever happened to the key before", () => {
+it("runs an unordered key's due tasks by priority, whatever happened to the key before", async () => {
   const actions = ["add", "add", "claim", "claim", "done", "failed", "released", "switch", "load"];
   const steps = fc.array(fc.tuple(fc.constantFrom(...actions), fc.nat(7), fc.nat(2)), {
     minLength: 60,
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.integer({ min: 1, max: 3 }), steps, (concurrency, all) => {
       const q = new Partition({ concurrency, ordered: false });
       for (const [action, number, priority] of all) {

@@ -1,6 +1,6 @@
 // @ts-nocheck: test code
 import { assert, assertEquals } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, it } from "node:test";
 import { Entries } from "../../../store/core/entries.ts";
 import { Usage } from "../../../store/core/usage.ts";
@@ -103,8 +103,8 @@ function play(commands, failsOver, policy = {}) {
 }
 
 describe("a partition's queues", () => {
-  it("behave the same if they are loaded from their entries before each command", () => {
-    fc.assert(
+  it("behave the same if they are loaded from their entries before each command", async () => {
+    await fc.assert(
       fc.property(
         fc.array(command, { minLength: 30, maxLength: 60 }),
         policy,
@@ -116,7 +116,7 @@ describe("a partition's queues", () => {
     );
   });
 
-  it("decode what they encode, and execute or reject whatever else arrives", () => {
+  it("decode what they encode, and execute or reject whatever else arrives", async () => {
     const field = fc.constantFrom(
       "type",
       "queue",
@@ -128,15 +128,17 @@ describe("a partition's queues", () => {
       "priority",
       "onDuplicate",
     );
-    fc.assert(fc.property(command, field, fc.jsonValue(), fc.nat(200), (one, field, value, cut) => {
-      assertEquals(decodeCommand(encodeCommand(one)), one);
-      // An `add` carries its data as text, outside the JSON.
-      const changed = field === "data" && one.type === "add" ? JSON.stringify(value) : value;
-      const texts = [JSON.stringify(value), encodeCommand({ ...one, [field]: changed })];
-      for (const text of [...texts, encodeCommand(one).slice(0, cut)]) {
-        const decoded = decodeCommand(text);
-        assert(decoded === undefined || play([decoded, decoded], true).length === 2);
-      }
-    }));
+    await fc.assert(
+      fc.property(command, field, fc.jsonValue(), fc.nat(200), (one, field, value, cut) => {
+        assertEquals(decodeCommand(encodeCommand(one)), one);
+        // An `add` carries its data as text, outside the JSON.
+        const changed = field === "data" && one.type === "add" ? JSON.stringify(value) : value;
+        const texts = [JSON.stringify(value), encodeCommand({ ...one, [field]: changed })];
+        for (const text of [...texts, encodeCommand(one).slice(0, cut)]) {
+          const decoded = decodeCommand(text);
+          assert(decoded === undefined || play([decoded, decoded], true).length === 2);
+        }
+      }),
+    );
   });
 });

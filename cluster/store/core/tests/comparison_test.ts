@@ -1,6 +1,6 @@
 // @ts-nocheck: test code
 import { assert, assertEquals } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, it } from "node:test";
 import { newReplica, TestLeader } from "../_harness.ts";
 import { Append } from "../messages.ts";
@@ -232,11 +232,11 @@ describe("an uncompared follower", () => {
 });
 
 describe("three in-sync replicas, of which one has a short log", () => {
-  it("serve only the last write, whoever leads, restarts and meets", () => {
+  it("serve only the last write, whoever leads, restarts and meets", async () => {
     const id = fc.constantFrom("a", "b", "c");
     const turn = fc.record({ leader: id, meets: fc.array(id), restarts: fc.subarray([..."abc"]) });
     const commits = fc.tuple(fc.nat(4), fc.nat(4), fc.nat(4));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(3), commits, fc.array(turn), (length, commits, turns) => {
         const replicas = {
           a: loaded(length, commits[0]),

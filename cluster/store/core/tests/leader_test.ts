@@ -1,6 +1,6 @@
 // @ts-nocheck: test code
 import { assert, assertEquals } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, it } from "node:test";
 import { newReplica, TestLeader } from "../_harness.ts";
 import { ABSENT, operation, REFUSED } from "../operation.ts";
@@ -21,7 +21,7 @@ describe("a partition's leader", () => {
     assertEquals(read.filter((key) => key.startsWith("-")), []);
   });
 
-  it("keeps what is committed and runs each request once, whoever leads next and whatever is lost", () => {
+  it("keeps what is committed and runs each request once, whoever leads next and whatever is lost", async () => {
     const fate = fc.constantFrom(
       "answered",
       "answered",
@@ -31,7 +31,7 @@ describe("a partition's leader", () => {
       "retry",
       "leads",
     );
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.array(fc.tuple(fc.constantFrom(..."abc"), fate), { maxLength: 80, size: "max" }),
         (steps) => {

@@ -1,6 +1,6 @@
 // @ts-nocheck: test code
 import { assert, assertEquals } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, it } from "node:test";
 import { newReplica, TestLeader } from "../_harness.ts";
 import { AWAIT_COMMIT, operation, OrderStamp, REFUSED } from "../operation.ts";
@@ -125,7 +125,7 @@ describe("hits in a leader's memory", () => {
     assertEquals([...counts, logged()], ["1", "2", "3"]);
   });
 
-  it("give the same results as logged increments", () => {
+  it("give the same results as logged increments", async () => {
     const steps = [KEY, `${KEY}2`].flatMap((key) => [
       ...[1, 1, 1, 1, -1, Number.MAX_SAFE_INTEGER].map((amount) => hit(key, amount)),
       operation("increment", key, "5", 1, 250, true),
@@ -136,15 +136,17 @@ describe("hits in a leader's memory", () => {
       operation("clear", key),
       250,
     ]);
-    fc.assert(fc.property(fc.array(fc.constantFrom(...steps), { minLength: 40 }), (chosen) => {
-      const [actual, expected] = [true, false].map((isAllowed) => {
-        const { leader, send, advance } = start();
-        leader.limits.allowsPendingHit = () => isAllowed;
-        return chosen.map((step) =>
-          typeof step === "number" ? advance(step) : { ...send(step), position: 0, epoch: 0 }
-        );
-      });
-      assertEquals(actual, expected);
-    }));
+    await fc.assert(
+      fc.property(fc.array(fc.constantFrom(...steps), { minLength: 40 }), (chosen) => {
+        const [actual, expected] = [true, false].map((isAllowed) => {
+          const { leader, send, advance } = start();
+          leader.limits.allowsPendingHit = () => isAllowed;
+          return chosen.map((step) =>
+            typeof step === "number" ? advance(step) : { ...send(step), position: 0, epoch: 0 }
+          );
+        });
+        assertEquals(actual, expected);
+      }),
+    );
   });
 });

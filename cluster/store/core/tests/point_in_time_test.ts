@@ -1,6 +1,6 @@
 // @ts-nocheck: test code
 import { assertEquals } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { it } from "node:test";
 import { keyHash } from "../../table/hash.ts";
 import { KEEP_VALUE, writeOf } from "../change.ts";
@@ -13,8 +13,8 @@ const key = fc.tuple(fc.constantFrom("a", "b", "c"), fc.nat(30)).map((parts) => 
 const text = fc.constantFrom(null, null, KEEP_VALUE, "1", "22");
 const writes = fc.array(fc.tuple(key, text, fc.constantFrom(Infinity, 5, 6)), { size: "medium" });
 
-it("a point-in-time view returns each entry once, as it was, whatever is written meanwhile", () => {
-  fc.assert(fc.property(writes, fc.array(writes), (first, later) => {
+it("a point-in-time view returns each entry once, as it was, whatever is written meanwhile", async () => {
+  await fc.assert(fc.property(writes, fc.array(writes), (first, later) => {
     const entries = new Entries(new Usage(), keyHash(""));
     const apply = (all) => all.forEach(([key, text, atMs]) => entries.apply(key, text, 1, atMs));
     apply(first);
@@ -30,7 +30,7 @@ it("a point-in-time view returns each entry once, as it was, whatever is written
   }));
 });
 
-it("a view with a tail equals the view after that tail's commit", () => {
+it("a view with a tail equals the view after that tail's commit", async () => {
   const group = groupOf("object", "a", "1");
   const [tombstone] = tombstoneOf(group);
   const anyKey = fc.constantFrom("a\0x", "b\0x", `${group}x`, `${group}y`);
@@ -43,7 +43,7 @@ it("a view with a tail equals the view after that tail's commit", () => {
     while (!view.isDone) read.push(...view.next(200));
     return read.sort();
   };
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.array(write, { maxLength: 3 })), fc.nat(5), (log, count) => {
       const entries = new Entries(new Usage(), keyHash(""));
       const changes = log.map((writes, at) => ({ position: at + 1, writes }));

@@ -1,13 +1,13 @@
 // @ts-nocheck: test code
 import { assertEquals, assertThrows } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, it } from "node:test";
 import { SequenceSet } from "../sequence_set.ts";
 
 describe("a set of sequence numbers", () => {
-  it("equals a sorted list after runs, gaps, late numbers and removals", () => {
+  it("equals a sorted list after runs, gaps, late numbers and removals", async () => {
     const step = fc.oneof(fc.constantFrom("next", "shift"), fc.nat(24));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 60, size: "max" }), (steps) => {
         const set = new SequenceSet();
         let [list, last] = [[], 0];

@@ -1,6 +1,6 @@
 // @ts-nocheck: test code
 import { assert, assertEquals } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, it } from "node:test";
 import { newReplica, TestLeader } from "../_harness.ts";
 import { END_CURSOR } from "../entries.ts";
@@ -33,7 +33,7 @@ const run = (leaders, prefix, isForClear = false, partitions = [...leaders.keys(
 const fromStart = (...partitions) => partitions.map((partition) => ({ partition, cursor: 0 }));
 
 describe("a survey", () => {
-  it("is bounded, and with the scans from its cursors lists each key once", () => {
+  it("is bounded, and with the scans from its cursors lists each key once", async () => {
     const name = fc.string({ unit: fc.constantFrom(..."a:é日"), maxLength: 5 });
     const length = fc.nat(99).map((n) => n === 0 ? 300_000 : n < 20 ? 20_000 : 1);
     const table = fc.uniqueArray(fc.tuple(name, length), {
@@ -41,7 +41,7 @@ describe("a survey", () => {
       maxLength: 60,
       size: "max",
     });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(table, { maxLength: 4 }), name, (tables, start) => {
         const prefix = `s\0${start.slice(0, 2)}`;
         const writes = tables.map((table) =>
@@ -97,8 +97,8 @@ describe("a survey", () => {
     assertEquals(run(leaders, "s\0a", true).remaining, fromStart(1, 2));
   });
 
-  it("leaves whatever unknown partitions a request names", () => {
-    fc.assert(
+  it("leaves whatever unknown partitions a request names", async () => {
+    await fc.assert(
       fc.property(fc.array(fc.nat(0xffff)), (partitions) => {
         assertEquals(run([], "s\0", false, partitions).remaining, fromStart(...partitions));
       }),

@@ -1,6 +1,6 @@
 // @ts-nocheck: test code
 import { assert, assertEquals, assertNotEquals } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, it } from "node:test";
 import { newReplica, TestLeader } from "../_harness.ts";
 import { MAX_EPOCH_ENDS } from "../change_log.ts";
@@ -84,8 +84,8 @@ const pairs = fc.tuple(
 });
 
 describe("a comparison of histories", () => {
-  it("finds exactly the writes that the leader lacks, although epochs and positions repeat", () => {
-    fc.assert(fc.property(pairs, ([own, disk]) => {
+  it("finds exactly the writes that the leader lacks, although epochs and positions repeat", async () => {
+    await fc.assert(fc.property(pairs, ([own, disk]) => {
       const leader = restarted(disk);
       const kept = keysOf(leader), fork = findFork(own, write(leader, 3));
       assertEquals(
@@ -98,8 +98,8 @@ describe("a comparison of histories", () => {
     }));
   });
 
-  it("lets appends end with the leader's data or a refusal, and names each truncated write", () => {
-    fc.assert(fc.property(pairs, ([disk, other]) => {
+  it("lets appends end with the leader's data or a refusal, and names each truncated write", async () => {
+    await fc.assert(fc.property(pairs, ([disk, other]) => {
       const [own, replica] = [loaded(disk), restarted(other)];
       const before = keysOf(own), saved = new Set();
       own.guardTruncation = (position, fork, truncate) => {
@@ -163,34 +163,36 @@ describe("a comparison of histories", () => {
     assertEquals(hasCommit(findFork(own, leader), own.lastWrite), false);
   });
 
-  it("places a replica from before the upgrade by the epochs that both logs remember", () => {
+  it("places a replica from before the upgrade by the epochs that both logs remember", async () => {
     const steps = fc.array(fc.tuple(fc.nat(), fc.nat(2), fc.nat(2)), { maxLength: 8 });
-    fc.assert(fc.property(steps, fc.nat(), fc.nat(), fc.boolean(), (steps, a, b, isUpgraded) => {
-      // A disk is its records. Each step continues an earlier one in an epoch of its own.
-      const disks = [[]];
-      const replay = (records) => {
-        const replica = newReplica();
-        for (const record of records) replica.apply(record);
-        return replica;
-      };
-      for (const [i, [from, committed, uncommitted]] of steps.entries()) {
-        const records = [...disks[from % disks.length]], replica = replay(records);
-        replica.persist = (record) => records.push(record);
-        lead(replica, { epoch: i + 1, timelineSource: undefined });
-        disks.push([...records], write(replica, committed) && [...records]);
-        disks.push(write(replica, uncommitted, { commits: false }) && records);
-      }
-      const [own, leader] = [a, b].map((i) => replay(disks[i % disks.length]));
-      const [kept, tail, keys] = [keysOf(leader), tailOf(own), [...own.entries.keys()]];
-      const { lastWrite } = own;
-      lead(leader, { epoch: 20 });
-      if (isUpgraded) lead(own, { epoch: 21, minInSync: 2 });
-      const fork = findFork(own, loaded(write(leader, 30)));
-      assertEquals(hasCommit(fork, lastWrite), keys.every((key) => kept.has(key)));
-      for (const change of tail) {
-        assertEquals(settlesChange(fork, change), kept.has(change.writes[0][0]));
-      }
-    }));
+    await fc.assert(
+      fc.property(steps, fc.nat(), fc.nat(), fc.boolean(), (steps, a, b, isUpgraded) => {
+        // A disk is its records. Each step continues an earlier one in an epoch of its own.
+        const disks = [[]];
+        const replay = (records) => {
+          const replica = newReplica();
+          for (const record of records) replica.apply(record);
+          return replica;
+        };
+        for (const [i, [from, committed, uncommitted]] of steps.entries()) {
+          const records = [...disks[from % disks.length]], replica = replay(records);
+          replica.persist = (record) => records.push(record);
+          lead(replica, { epoch: i + 1, timelineSource: undefined });
+          disks.push([...records], write(replica, committed) && [...records]);
+          disks.push(write(replica, uncommitted, { commits: false }) && records);
+        }
+        const [own, leader] = [a, b].map((i) => replay(disks[i % disks.length]));
+        const [kept, tail, keys] = [keysOf(leader), tailOf(own), [...own.entries.keys()]];
+        const { lastWrite } = own;
+        lead(leader, { epoch: 20 });
+        if (isUpgraded) lead(own, { epoch: 21, minInSync: 2 });
+        const fork = findFork(own, loaded(write(leader, 30)));
+        assertEquals(hasCommit(fork, lastWrite), keys.every((key) => kept.has(key)));
+        for (const change of tail) {
+          assertEquals(settlesChange(fork, change), kept.has(change.writes[0][0]));
+        }
+      }),
+    );
   });
 
   it("leaves the root to the appends of a leader that has no timeline yet", () => {
@@ -348,9 +350,9 @@ describe("the change that begins a timeline", () => {
     }
   });
 
-  it("is ignored if it is malformed", () => {
+  it("is ignored if it is malformed", async () => {
     const tag = change.result.slice(0, change.result.indexOf("{"));
-    fc.assert(fc.property(fc.oneof(fc.string(), fc.json()), (text) => {
+    await fc.assert(fc.property(fc.oneof(fc.string(), fc.json()), (text) => {
       assertEquals(timelineOf({ ...change, result: tag + text }), undefined);
     }));
   });

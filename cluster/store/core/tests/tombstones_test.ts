@@ -1,6 +1,6 @@
 // @ts-nocheck: test code
 import { assert, assertEquals } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, it } from "node:test";
 import { TestPartition } from "../database/_harness.ts";
 import { grows } from "../evaluate.ts";
@@ -40,8 +40,8 @@ const steps = fc.array(
 );
 
 describe("tombstones", () => {
-  it("hide exactly what was cleared, in the replica, its views and the database, and leave nothing behind", () => {
-    fc.assert(
+  it("hide exactly what was cleared, in the replica, its views and the database, and leave nothing behind", async () => {
+    await fc.assert(
       fc.property(steps, (steps) => {
         const partition = new TestPartition();
         const { replica, replica: { entries } } = partition;

@@ -1,7 +1,7 @@
 // @ts-nocheck: test code
 import { assert, assertEquals, assertThrows } from "@std/assert";
 import { decodeHex, encodeHex } from "@std/encoding";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, it } from "node:test";
 import { lcgBytes, vector } from "../_harness_vectors.ts";
 import { compressIfShorter, decodeCompressed, encodeCompressed } from "./compress.ts";
@@ -84,11 +84,11 @@ describe("encodeCompressed()", () => {
     assertEquals(decodeCompressed(bomb, { maxInflatedBytes: 1_000_000 }).length, 1_000_000);
   });
 
-  it("compressIfShorter() leaves incompressible messages unchanged", () => {
+  it("compressIfShorter() leaves incompressible messages unchanged", async () => {
     const short = text("abc");
     assertEquals(compressIfShorter(short), short);
     assertEquals(compressIfShorter(new Uint8Array(200))[0], 9);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 400 }), (input) => {
         const output = compressIfShorter(input);
         assert(output === input || output.length < input.length);
@@ -103,8 +103,8 @@ describe("lzwEncode()", () => {
     assertEquals(lzwDecode(lzwEncode(input), { maxBytes: input.length }), input);
   };
 
-  it("lzwDecode() restores any bytes", () => {
-    fc.assert(
+  it("lzwDecode() restores any bytes", async () => {
+    await fc.assert(
       fc.property(
         fc.oneof(
           fc.uint8Array({ maxLength: 2_000 }),
