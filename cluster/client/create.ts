@@ -80,7 +80,8 @@ async function connect(settings: Settings): Promise<ClusterClient> {
   const source = settings.etcd === undefined
     ? new HttpSource(settings, cache, closed.signal, loaded?.viewFetchFor(tls))
     : etcdSource(settings, cache, closed.signal);
-  const context = { settings, cache, source, scopes: new Scopes(cache) };
+  const scopes = new Scopes(cache);
+  const context = { settings, cache, source, scopes, directFetch: loaded?.directFetch };
   let following: Promise<void> | undefined;
   let data: ClientData | undefined;
   const close = async () => {

@@ -1,4 +1,3 @@
-import { directFetch } from "../member/routing/direct_fetch.ts";
 import { fetchOnce } from "../member/routing/fetch_once.ts";
 import { isSafe, outcomeOf } from "../member/routing/retry.ts";
 import type { Member } from "../coordination/view.ts";
@@ -36,7 +35,7 @@ export async function routedFetch(
     // After a redirect, a refused connection would not prove that nothing was done.
     if (!idempotent) init.redirect ??= "manual";
     const url = `${scheme}://${addr}${path}`;
-    return tls ? directFetch(url, init, tls) : (idempotent ? fetch : fetchOnce)(url, init);
+    return tls ? context.directFetch!(url, init, tls) : (idempotent ? fetch : fetchOnce)(url, init);
   };
   const { to, retries, timeoutMs } = options;
   const route = { to, idempotent, retries, timeoutMs, signal } as RouteOptions;

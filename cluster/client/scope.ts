@@ -5,6 +5,7 @@
  */
 import { ClusterError } from "../coordination/errors.ts";
 import type { Member } from "../coordination/view.ts";
+import type { directFetch } from "../member/routing/direct_fetch.ts";
 import type { Clock } from "../../kit/clock.ts";
 import { assertInteger } from "../../kit/pure/options.ts";
 import { StoppedError } from "../../kit/stopped_error.ts";
@@ -46,6 +47,8 @@ export interface ClientContext {
   readonly cache: Cache;
   readonly source: Source;
   readonly scopes: Scopes;
+  /** A client with `tls` has it. It is passed in so that browser bundles, which refuse `tls`, omit it. */
+  readonly directFetch?: typeof directFetch | undefined;
 }
 
 /** A signal costs more than the rest of a call, so it is made when asked for. */

@@ -17,6 +17,7 @@ import { ClientStores } from "./stores.ts";
 import type { ClientStoreOptions } from "./types.ts";
 
 export { withVariables } from "./variables.ts";
+export { directFetch } from "../../member/routing/direct_fetch.ts";
 export { viewFetchFor } from "./view_fetch.ts";
 
 /** What the secret adds to a client. */
