@@ -14,19 +14,17 @@ import { publishingDeno } from "./runtimes.ts";
 import { help, usage } from "./usage.ts";
 
 /** Publishes or performs a dry run, and returns whether it succeeded. */
-export async function publish({ dryRun }: { readonly dryRun: boolean }): Promise<boolean> {
-  const args = ["publish", ...dryRun ? ["--dry-run"] : []];
-  return await inPublishedCopy(await publishingDeno(), args, { dryRun });
+export function publish({ dryRun }: { readonly dryRun: boolean }): Promise<boolean> {
+  return inPublishedCopy(["publish", ...dryRun ? ["--dry-run"] : []], { dryRun });
 }
 
 /** Writes an npm tarball of the published files, transpiled one by one as JSR serves them to Node and Bun. */
 export function packAsJsr(file: string): Promise<boolean> {
   const args = ["pack", "--quiet", "--no-source-maps", `--output=${file}`];
-  return inPublishedCopy(Deno.execPath(), args, { dryRun: true, skipsTypeCheck: true });
+  return inPublishedCopy(args, { dryRun: true, skipsTypeCheck: true });
 }
 
 async function inPublishedCopy(
-  deno: string,
   args: readonly string[],
   options: { readonly dryRun: boolean; readonly skipsTypeCheck?: boolean },
 ): Promise<boolean> {
@@ -36,7 +34,7 @@ async function inPublishedCopy(
       std: options.dryRun ? "linked" : "jsr",
       header: options.skipsTypeCheck ? "// @ts-nocheck\n" : "", // `deno pack` has no --no-check
     });
-    const { code } = await new Deno.Command(deno, {
+    const { code } = await new Deno.Command(await publishingDeno(), {
       args: [...args, "--allow-dirty"],
       cwd: copy,
       stdin: options.dryRun ? "null" : "inherit",

@@ -96,7 +96,7 @@ async function install(specifier: string): Promise<void> {
   ], `${root}.runtimes`);
 }
 
-/** Returns the path of the Deno that runs `deno publish`, installing it if necessary. */
+/** Returns the path of the Deno that runs `deno publish` and `deno pack`, installing it if necessary. */
 export async function publishingDeno(): Promise<string> {
   const [one] = runtimePackages("deno", process);
   if (one === undefined) return Deno.execPath();
