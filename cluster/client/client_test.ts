@@ -127,6 +127,18 @@ describe("createClient()", needs("net", "read", "env", "sys"), () => {
     await cluster.updateSelf({ zone: "new" });
     await sees(client, ({ members }) => members[0]!.zone === "new");
     assertEquals((await (await client.fetch("x", "/cluster/health")).json()).success, true);
+
+    const named = (serverName) =>
+      createClient({
+        endpoints: [cluster.self.addr],
+        tls: { ...tls, serverName },
+        timeoutMs: 1_000,
+      });
+    await using byAddress = await named("127.0.0.1");
+    assertEquals((await (await byAddress.fetch("x", "/cluster/health")).json()).success, true);
+    // The connections that the others have verified are still open.
+    const refusal = await assertRejects(() => named("127.0.0.9"), ClusterError);
+    assert(/altnames|not valid for name/.test(refusal.message), refusal.message);
   });
 
   it("says at once what is wrong with an endpoint, and waits for one that is starting", async () => {

@@ -80,11 +80,13 @@ describe("direct streams", needs("net", "read"), () => {
     const tls = { ca: pem("ca"), cert: pem("node"), key: pem("node-key") };
     const serverTls = { ...tls, requestClientCert: true };
     assertEquals(await echo({ serverTls, tls }), "Deno" in globalThis ? "direct" : "http2");
+    assertEquals(
+      await echo({ serverTls, tls: { ...tls, serverName: "127.0.0.1" } }),
+      "Deno" in globalThis ? "direct" : "http2",
+    );
+    const misnamed = ["other.invalid", "127.0.0.9"].map((serverName) => ({ ...tls, serverName }));
     for (
-      const wrong of [undefined, { ca: tls.ca }, { cert: tls.cert, key: tls.key }, {
-        ...tls,
-        serverName: "other.invalid",
-      }]
+      const wrong of [undefined, { ca: tls.ca }, { cert: tls.cert, key: tls.key }, ...misnamed]
     ) {
       await assertRejects(() => echo({ serverTls, tls: wrong }), UnreachableError);
     }

@@ -91,7 +91,8 @@ export class FetchClient implements Client {
       } else if (!direct) {
         options.proxy = { transport: "tcp", hostname: target.host, port: target.port };
       }
-      const host = tls?.serverName ?? target.host;
+      // In a URL, an IPv6 address needs brackets.
+      const host = tls?.serverName?.replace(/^[^[]*:.*/, "[$&]") ?? target.host;
       const port = blocked ? "" : `:${target.port}`;
       const { Deno } = globalThis as unknown as { Deno: DenoRuntime };
       return new FetchLink(Deno.createHttpClient(options), {

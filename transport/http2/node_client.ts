@@ -4,10 +4,8 @@
  * @module
  */
 import { type ClientHttp2Session, type ClientHttp2Stream, connect } from "node:http2";
-import { isIP } from "node:net";
-import { checkServerIdentity, type PeerCertificate } from "node:tls";
-import { nodeCrypto } from "../../kit/node_crypto.ts";
 import { handshakeTimeout } from "../../kit/scheduling/system_timeouts.ts";
+import { expecting, identityFault } from "../tls/server_identity.ts";
 import { type Conn, UnreachableError } from "../transport.ts";
 import {
   type Client,
@@ -224,16 +222,6 @@ function resultOf(stream: ClientHttp2Stream, status: number, cause: unknown): Re
   };
 }
 
-/**
- * Verifies that a certificate matches the dialled host. Node 22.23.0 to 22.23.1 and 24.17.0 to
- * 24.18.0 fail to match IPv6 addresses (nodejs/node#64144).
- */
-function identityFault(host: string, certificate: PeerCertificate): Error | undefined {
-  const isNamed = isIP(host) === 6 &&
-    new (nodeCrypto().X509Certificate)(certificate.raw).checkIP(host);
-  return isNamed ? undefined : checkServerIdentity(host, certificate);
-}
-
 /** The options of `node:tls` for a client. */
 export function tlsOptions(
   tls: ClientTlsOptions | undefined,
@@ -241,7 +229,7 @@ export function tlsOptions(
 ): Record<string, unknown> {
   if (tls === undefined) return {};
   const options: Record<string, unknown> = { rejectUnauthorized: tls.rejectUnauthorized ?? true };
-  if (tls.serverName !== undefined) options.servername = tls.serverName;
+  if (tls.serverName !== undefined) Object.assign(options, expecting(tls.serverName));
   else if (!("Bun" in globalThis)) options.checkServerIdentity = identityFault;
   if (credentials?.ca !== undefined) options.ca = credentials.ca;
   if (credentials?.cert !== undefined) options.cert = credentials.cert;

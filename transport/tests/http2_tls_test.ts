@@ -125,6 +125,20 @@ describe("http2 with TLS", needs("net", "read"), () => {
       assertMatch(await failure(() => wrong.dial(addr)), /altnames|not valid for name/);
     }));
 
+  it("checks a serverName that is an IP address in place of the dialled one", async () => {
+    await secured(nodeOld, async ({ addr, client }) => {
+      // Hono's server for Node accepts only the spelling that a URL has.
+      const unnamed = new URL(`https://${addr}`).host;
+      for (const serverName of ["127.0.0.1", "::1"]) {
+        await (await client({ ca: caOld, serverName }).dial(unnamed)).close();
+      }
+    }, "::ffff:127.0.0.1");
+    await secured(nodeOld, async ({ addr, client }) => {
+      const wrong = client({ ca: caOld, serverName: "127.0.0.9" });
+      assertMatch(await failure(() => wrong.dial(addr)), /altnames|not valid for name/);
+    });
+  });
+
   it("mixing cleartext and TLS fails without crashing either end", () =>
     secured(nodeOld, async ({ addr, client, received }) => {
       const plain = client(undefined);

@@ -5,6 +5,7 @@
  */
 import type { Agent, ClientRequest, IncomingMessage } from "node:http";
 import type { ClientTlsOptions } from "../../../transport/http2/options.ts";
+import { expecting } from "../../../transport/tls/server_identity.ts";
 
 const CONNECT_TIMEOUT_MS = 10_000;
 /** Of a pooled connection. Below the 5 s after which Node's servers close theirs. */
@@ -13,7 +14,8 @@ const MAX_HEADER_BYTES = 256 * 1024;
 /** A response up to this size frees its connection even if nobody reads it. */
 const READ_AHEAD_BYTES = 64 * 1024;
 
-const agents: { http?: Agent; https?: Agent } = {};
+/** By scheme and `serverName`, since an agent would reuse a connection that was checked for another IP address. */
+const agents: Record<string, Agent> = {};
 
 /**
  * Sends a request exactly as given, once. Unlike `fetch`, it keeps `Host`, adds only framing headers, uses no proxy, follows no redirect,
@@ -34,7 +36,7 @@ export async function directFetch(
   const outgoing = http.request(url, {
     method,
     headers: Object.fromEntries(headers),
-    agent: agents[scheme] ??= new http.Agent(pooling),
+    agent: agents[`${scheme} ${tls?.serverName ?? ""}`] ??= new http.Agent(pooling),
     maxHeaderSize: MAX_HEADER_BYTES,
     ...(tls && tlsOptionsOf(url, tls)),
     ...(signal && { signal }),
@@ -90,8 +92,10 @@ function tlsOptionsOf(url: string, tls: ClientTlsOptions): object {
   const { ca, cert, key } = tls.certificates?.() ?? tls;
   const { hostname } = new URL(url);
   // The default is the `Host` header, which names the site and not the member. SNI allows no IP address.
-  const servername = tls.serverName ?? (/^\[|^[\d.]+$/.test(hostname) ? "" : hostname);
-  return { ca, cert, key, servername, rejectUnauthorized: tls.rejectUnauthorized ?? true };
+  const identity = tls.serverName === undefined
+    ? { servername: /^\[|^[\d.]+$/.test(hostname) ? "" : hostname }
+    : expecting(tls.serverName);
+  return { ca, cert, key, ...identity, rejectUnauthorized: tls.rejectUnauthorized ?? true };
 }
 
 function watchSocket(outgoing: ClientRequest): void {

@@ -170,10 +170,10 @@ describe("EtcdGateway", needsEtcd(), () => {
     await read(by({ ...now, rejectUnauthorized: false }));
     now = good;
     await contract(rotating, () => etcd.compact());
-    assertMatch(
-      await failure(read(by({ ...good, serverName: "other.invalid" }))),
-      /^refused.*trust/,
-    );
+    await read(by({ ...good, serverName: "127.0.0.1" }));
+    for (const serverName of ["other.invalid", "127.0.0.9"]) {
+      assertMatch(await failure(read(by({ ...good, serverName }))), /^refused.*trust/);
+    }
     assertMatch(await failure(read(by({ ca: good.ca }))), /in 'tls'/);
     const plain = gateway([etcd.endpoints[0]!.replace("https", "http")]);
     assertMatch(await failure(read(plain)), /another scheme/);

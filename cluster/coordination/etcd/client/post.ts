@@ -7,6 +7,7 @@
 import { request as plain } from "node:http";
 import { request as secure } from "node:https";
 import type { ClientTlsOptions } from "../../../../transport/http2.ts";
+import { expecting } from "../../../../transport/tls/server_identity.ts";
 
 /** Options of {@link post}. */
 export interface PostOptions {
@@ -42,7 +43,7 @@ export function post(url: string, options: PostOptions): Promise<number> {
       },
       ...(ca !== undefined && { ca }),
       ...(cert !== undefined && { cert, key }),
-      ...(tls?.serverName !== undefined && { servername: tls.serverName }),
+      ...(tls?.serverName !== undefined && expecting(tls.serverName)),
       ...(tls?.rejectUnauthorized === false && { rejectUnauthorized: false }),
     });
     let isOver = false;
