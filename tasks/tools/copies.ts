@@ -34,7 +34,7 @@ export async function compile(project: Project, file: string): Promise<void> {
   await project.run([
     "tsc",
     ...["--strict", "--skipLibCheck", "--module", "nodenext", "--target", "es2023"],
-    ...["--experimentalDecorators", "--emitDecoratorMetadata", file],
+    ...["--types", "node", "--experimentalDecorators", "--emitDecoratorMetadata", file],
   ]);
 }
 
