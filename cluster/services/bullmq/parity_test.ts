@@ -74,11 +74,7 @@ function randomOperation(int, step, known) {
   const anyId = idIn(...ORDERED, "waiting-children"), activeId = idIn("active");
   const token = int(15) === 0 ? "other" : "token";
   const deduplication = draw(int, DEDUPLICATION);
-  // Redis spares a scheduler's job that is ready, but then drops the wrong id from its list.
-  const isScheduled = known[at].some(({ id, state }) =>
-    id.startsWith("repeat:") && ["waiting", "prioritized"].includes(state)
-  );
-  const drain = onQueue(isScheduled ? "count" : "drain", int(2) === 0);
+  const drain = onQueue("drain", int(2) === 0);
   const tree = flow(2);
   const take = [
     [NAMES[at], "getNextJob"],
@@ -196,6 +192,14 @@ const SCRIPTS = {
     add(),
     next,
     async (queue) => Math.round(await queue.getRateLimitTtl() / HOUR_MS),
+  ],
+  "the priorities of jobs that are promoted or retried together": [
+    ...[2, undefined, 1].map((priority) => add({ priority, delay: HOUR_MS })),
+    (queue) => queue.promoteJobs(),
+    ...Array(2).fill(async (queue, worker) =>
+      (await next(queue, worker)).moveToCompleted(1, "token", false)
+    ),
+    (queue) => queue.retryJobs({ state: "completed" }),
   ],
   "a deferred failure under a limiter": [add(), add(), (_, worker) => stall(worker), next, next],
   "a deduplication id that outlives its job": [

@@ -92,7 +92,7 @@ export function retryFinished(
   return null;
 }
 
-/** Puts a page of the jobs of a state in line, whatever their priority, up to a score. @returns Whether there may be more. */
+/** Puts a page of the jobs of a state in line, up to a score. @returns Whether there may be more. */
 export function enqueueAll(
   queue: Queue,
   state: FinishedState | "delayed",
@@ -103,8 +103,7 @@ export function enqueueAll(
     if (!queue.transaction.mayVisit()) return true;
     const job = queue.job(id)!;
     if (state !== "delayed") reopen(job, state);
-    queue.move(job, "waiting");
-    queue.events.emit("waiting", "jobId", id, "prev", state);
+    enqueue(job, state);
   }
   return false;
 }
