@@ -24,7 +24,7 @@ async function write(path, text) {
   await writeFile(root + path, text);
 }
 
-function bundler(format) {
+function bundler(format, ...plugins) {
   return rolldown({
     cwd: root,
     input: Object.fromEntries(entries.map((path) => [path.replace(/\.ts$/, ""), path])),
@@ -50,7 +50,7 @@ function bundler(format) {
           map: null,
         }),
       },
-    }],
+    }, ...plugins],
     ...(format === "cjs" && { transform: { define: { "import.meta.main": "false" } } }),
     external: isExternal,
   });
@@ -58,12 +58,16 @@ function bundler(format) {
 
 /** The bundler's groups for the planned chunks, each named after one of its modules. */
 async function chunkGroups() {
-  const build = await bundler("esm");
+  const sourceImports = new Map();
+  const build = await bundler("esm", {
+    name: "source imports",
+    moduleParsed: ({ id, importedIds }) => void sourceImports.set(id, importedIds),
+  });
   const { output } = await build.generate({ comments: false });
   await build.close();
   const limits = Object.entries(exports)
     .map(([name, files]) => [files.default.replace("./dist/", ""), limitsOf(name)]);
-  return planChunks(output, "mod.js", new Map(limits)).map((ids) => ({
+  return planChunks(output, "mod.js", new Map(limits), sourceImports).map((ids) => ({
     name: parse(ids.at(-1)).name,
     test: new RegExp(`^(${ids.map((id) => id.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&")).join("|")})$`),
   }));

@@ -119,14 +119,30 @@ function merge(graph, target, source) {
 }
 
 /**
+ * The bundler gives a group all that its sources import and no earlier group has. That includes what
+ * a module only re-exports, which is no import between the chunks of the exact split.
+ */
+function dependenciesFirst(chunks, sourceImports) {
+  const dependencies = new Map(chunks.map((chunk) => {
+    const ids = closure(chunk.moduleIds, (id) => sourceImports.get(id) ?? []);
+    return [chunk, chunks.filter(({ moduleIds }) => moduleIds.some((id) => ids.has(id)))];
+  }));
+  const compare = (a, b, edgesOf) => closure([a], edgesOf).size - closure([b], edgesOf).size;
+  return chunks.toSorted((a, b) =>
+    compare(a, b, (one) => dependencies.get(one)) || compare(a, b, loads)
+  );
+}
+
+/**
  * Groups the modules that the main entry loads.
  *
  * @param {readonly import("rolldown").OutputChunk[]} output an exact split
  * @param {string} main the main entry's file name
  * @param {Map<string, import("./limits.mjs").Limits>} limits by the file name of each entry
+ * @param {Map<string, string[]>} sourceImports the ids that each module imports, used or not
  * @returns {string[][]} the module ids of each chunk
  */
-export function planChunks(output, main, limits) {
+export function planChunks(output, main, limits, sourceImports) {
   const graph = graphOf(output);
   const entries = output.filter((one) => one.isEntry).map((one) => graph.get(one.fileName));
   const mainBytes = ownBytesOf(closure([graph.get(main)], loads));
@@ -140,7 +156,5 @@ export function planChunks(output, main, limits) {
     merge(graph, ...pair);
     candidates.splice(candidates.indexOf(pair[1]), 1);
   }
-  // The bundler gives a group the dependencies that no earlier group has.
-  candidates.sort((a, b) => closure([a], loads).size - closure([b], loads).size);
-  return candidates.map(({ moduleIds }) => moduleIds);
+  return dependenciesFirst(candidates, sourceImports).map(({ moduleIds }) => moduleIds);
 }
