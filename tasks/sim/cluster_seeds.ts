@@ -37,5 +37,5 @@ export const REGRESSION_SEEDS: Readonly<Record<string, readonly number[]>> = {
   store: [9906097, 1000855637],
   threads: [41, 9112098, 382448681],
   workers: [157392167],
-  zones: [929389669],
+  zones: [670494545, 929389669],
 };

@@ -60,6 +60,7 @@ export class MemoryBudget {
   readonly #relief = new Relief();
   #policies: State["stores"];
   #own = NO_PRESSURE;
+  #session = 0;
   /** The sizes of the snapshots that are being received. */
   readonly #incomingBytes = new Map<number, number>();
   #refusedUntilMs = -Infinity;
@@ -124,6 +125,7 @@ export class MemoryBudget {
 
   update({ stores }: State, level: number): void {
     this.level = level;
+    this.#forgetReportsOfFormerSession();
     if (hasFeature(this, "memoryBudget") && this.replicas.all.size > 0) this.#applyDefault();
     if (stores === this.#policies) return;
     this.#policies = stores;
@@ -226,6 +228,14 @@ export class MemoryBudget {
   admitsLoad(bytes: number): boolean {
     this.#applyDefault();
     return this.#fitsRepair(this.replicas.usage.pinnedBytes + bytes);
+  }
+
+  /** A member without a session is not told that a peer has room again. Full peers keep reporting. */
+  #forgetReportsOfFormerSession(): void {
+    const { member, session } = this.#context.local;
+    if (session === this.#session) return;
+    this.#session = session;
+    for (const id of this.pressures.keys()) if (id !== member) this.pressures.delete(id);
   }
 
   #expectsRelief(isFull: boolean): boolean {

@@ -138,6 +138,18 @@ describe("the memory budget", () => {
     assertEquals(a.health.reasons, []);
   });
 
+  it("of a peer is forgotten with the session in which it was reported", async () => {
+    const { world, members: [, b, c] } = await clusterOf("abc");
+    const { local } = runtimeOf(c), { session } = local;
+    const pauseMs = 2 * local.leaseMs;
+    world.pause("c", pauseMs);
+    const report = { member: "d~1", full: [""], throttled: [] };
+    runtimeOf(b).rpc.notify(c.self.addr, REPORT_PRESSURE, report);
+    await world.advance(pauseMs + local.leaseMs / 4);
+    assert(local.session > session);
+    assertEquals(c.health.reasons.filter((reason) => /budget/.test(reason)), []);
+  });
+
   it("of the smallest follower binds the leader", async () => {
     const { world, members: [a], join } = await clusterOf("a", { partitions: 1 });
     const b = await join("b", { maxDataBytes: MIB });
