@@ -11,6 +11,9 @@ import type { Profile, ProtocolRange, State } from "./state.ts";
 /** The highest protocol version of this release. */
 export const MAX_PROTOCOL = 9;
 
+/** The lowest protocol version that this release speaks. State of an earlier one is migrated. */
+export const MIN_PROTOCOL = 9;
+
 /** A profile, member record or hello. */
 type Announcer = Pick<Profile, "protocols" | "persists">;
 
