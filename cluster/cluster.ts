@@ -30,7 +30,7 @@ import {
   profileOf,
   unstartedMember,
 } from "./member/resolved_options.ts";
-import { memberOptions } from "./start/option_checks.ts";
+import { memberOptions } from "./start/options/option_checks.ts";
 import { startStep } from "./start/start_step.ts";
 import { type Setting, settingOf } from "./setting.ts";
 import { STORE_METHODS, storeOf } from "./store/store.ts";

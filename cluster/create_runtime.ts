@@ -16,12 +16,12 @@ import { hasApplicationData, profileOf, type ResolvedOptions } from "./member/re
 import { seenByLeader, serveSeen } from "./member/handoff/leader_view.ts";
 import { applyProviderAssignment } from "./member/handoff/provider_transfer.ts";
 import { SERVICES } from "./service_table.ts";
-import { warnAboutEnvironment } from "./start/environment_warnings.ts";
-import { onProcessExit } from "./start/process_exit.ts";
+import { warnAboutEnvironment } from "./start/options/environment_warnings.ts";
+import { onProcessExit } from "./start/process/process_exit.ts";
 import { announceExit, serveExits } from "./coordination/exits.ts";
 import { collectNearLimit } from "./store/memory/collector.ts";
 import { Persistence } from "./store/server/persistence.ts";
-import { memberTransport } from "./start/member_transport.ts";
+import { memberTransport } from "./start/network/member_transport.ts";
 import { systemEnvironment } from "./coordination/environment.ts";
 import type { ApplicationThread } from "./coordination/member_context.ts";
 import { reportTurn } from "../kit/scheduling/next_turn.ts";

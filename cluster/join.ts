@@ -13,16 +13,16 @@ import { reachableAt } from "./coordination/environment.ts";
 import type { Cluster } from "./cluster.ts";
 import { backendOf } from "./coordination/coordination.ts";
 import { type ClusterOptions, MEMBER_OPTIONS, resolveOptions } from "./options.ts";
-import { joinPlaces } from "./start/misplaced_options.ts";
-import { fail, seedsOf } from "./start/option_checks.ts";
+import { joinPlaces } from "./start/options/misplaced_options.ts";
+import { fail, seedsOf } from "./start/options/option_checks.ts";
 import { startStep } from "./start/start_step.ts";
 import type { ResolvedOptions } from "./member/resolved_options.ts";
-import { LocalCopies } from "./start/local_copies.ts";
-import type { Port } from "./start/port.ts";
-import type { Route } from "./start/rerouted.ts";
-import { isSandbox, SANDBOX_REMEDY } from "./start/sandbox.ts";
-import { closeOnSignals } from "./start/signals.ts";
-import { AddressClaim, DEFAULT_LISTEN } from "./start/hot_reload.ts";
+import { LocalCopies } from "./start/local/local_copies.ts";
+import type { Port } from "./start/network/port.ts";
+import type { Route } from "./start/network/rerouted.ts";
+import { isSandbox, SANDBOX_REMEDY } from "./start/local/sandbox.ts";
+import { closeOnSignals } from "./start/process/signals.ts";
+import { AddressClaim, DEFAULT_LISTEN } from "./start/local/hot_reload.ts";
 import { loadModule } from "../kit/load_module.ts";
 
 /** Options of `Cluster.join()`, which opens a port of its own. */
@@ -159,8 +159,8 @@ export async function listenAndJoin(
     if (listen === undefined && !advertiseAddr && seeds.length === 0 && isUnconfigured(member)) {
       copies = await startStep(logger, "looking for copies of this program", async () => {
         const { LocalCopies } = await loadModule(
-          "cluster/start/local_copies",
-          () => import("./start/local_copies.ts"),
+          "cluster/start/local/local_copies",
+          () => import("./start/local/local_copies.ts"),
         );
         return await LocalCopies.open(member.clusterName).catch(({ message }) => {
           remedy = `Copies of this program do not find each other, as ${message}`;
@@ -172,7 +172,7 @@ export async function listenAndJoin(
     const { openPort } = await startStep(
       logger,
       "loading modules",
-      () => loadModule("cluster/start/port", () => import("./start/port.ts")),
+      () => loadModule("cluster/start/network/port", () => import("./start/network/port.ts")),
     );
     port = await startStep(logger, "opening its port", () =>
       openPort({

@@ -11,7 +11,7 @@ import { isUnspecified, parseIp, splitHostPort } from "../kit/pure/ip.ts";
 import { defaultLogger, harmless, type Logger, SILENT } from "../kit/logger.ts";
 import { assertKnown } from "../kit/pure/options.ts";
 import type { HashFamily } from "../shard/hash/family.ts";
-import { hashNameOf } from "./start/hash_option.ts";
+import { hashNameOf } from "./start/options/hash_option.ts";
 import type { Registry } from "../metrics/registry.ts";
 import type { ClientTlsOptions } from "../transport/http2.ts";
 import { backendOf, type Coordination } from "./coordination/coordination.ts";
@@ -29,9 +29,9 @@ import {
   memberOptions,
   providerOf,
   text,
-} from "./start/option_checks.ts";
-import { mountedPlaces } from "./start/misplaced_options.ts";
-import { secretOptionsOf } from "./start/secret_options.ts";
+} from "./start/options/option_checks.ts";
+import { mountedPlaces } from "./start/options/misplaced_options.ts";
+import { secretOptionsOf } from "./start/options/secret_options.ts";
 import type { MemberOptions, ResolvedOptions } from "./member/resolved_options.ts";
 import { MAX_PROTOCOL } from "./coordination/core/levels.ts";
 import type { Encryption } from "../kit/secrets.ts";

@@ -190,12 +190,12 @@ import "../cluster/services/queues/core/partition_queues_test.ts";
 import "../cluster/services/queues/core/room_test.ts";
 import "../cluster/services/queues/core/suspects_test.ts";
 import "../cluster/services/queues/engine/watches_test.ts";
-import "../cluster/start/address_watch_test.ts";
-import "../cluster/start/listen_host_test.ts";
-import "../cluster/start/local_copies_test.ts";
-import "../cluster/start/mount_errors_test.ts";
-import "../cluster/start/port_test.ts";
-import "../cluster/start/sandbox_test.ts";
+import "../cluster/start/local/local_copies_test.ts";
+import "../cluster/start/local/sandbox_test.ts";
+import "../cluster/start/network/address_watch_test.ts";
+import "../cluster/start/network/listen_host_test.ts";
+import "../cluster/start/network/mount_errors_test.ts";
+import "../cluster/start/network/port_test.ts";
 import "../cluster/start/start_step_test.ts";
 import "../cluster/store/call_order_test.ts";
 import "../cluster/store/caller/decoded_values_test.ts";
@@ -644,11 +644,11 @@ for (
     "cluster/services/queues/api/silent_workers_test.ts",
     "cluster/services/queues/api/suspects_test.ts",
     "cluster/services/queues/client/processes_test.ts",
-    "cluster/start/environment_test.ts",
-    "cluster/start/hot_reload_test.ts",
-    "cluster/start/mistakes_test.ts",
-    "cluster/start/namespaces_test.ts",
-    "cluster/start/processes_test.ts",
+    "cluster/start/local/hot_reload_test.ts",
+    "cluster/start/local/namespaces_test.ts",
+    "cluster/start/local/processes_test.ts",
+    "cluster/start/options/environment_test.ts",
+    "cluster/start/options/mistakes_test.ts",
     "cluster/store/database/heads_test.ts",
     "cluster/store/database/postgres_test.ts",
     "cluster/store/guarantees_test.ts",

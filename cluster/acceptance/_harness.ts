@@ -19,7 +19,7 @@ import { EVENT_TYPES } from "../member/monitoring/event_map.ts";
 import { SimNetwork } from "../coordination/memory/network.ts";
 import { SimProcess } from "../coordination/memory/process.ts";
 import { VirtualTime } from "../coordination/memory/virtual_time.ts";
-import { rerouted } from "../start/rerouted.ts";
+import { rerouted } from "../start/network/rerouted.ts";
 import { withThread } from "../thread/join.ts";
 
 preloadRuntime(runtimeModule);

@@ -11,7 +11,7 @@ import { EXECUTE, REPLICATE } from "../store/wire/methods.ts";
 import { jsonMethod } from "../../transport/rpc/method.ts";
 import { engineInternalsOf, internalsOf } from "../member/internals.ts";
 import { monitorOf } from "../member/monitoring/status/monitor.ts";
-import { closeAfterSignal } from "../start/signals.ts";
+import { closeAfterSignal } from "../start/process/signals.ts";
 
 const BROKEN = jsonMethod("broken", "data");
 /** Well below the lease of 2.5 s. */

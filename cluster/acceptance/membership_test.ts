@@ -4,7 +4,7 @@ import { describe, it } from "node:test";
 import { Cluster } from "../cluster.ts";
 import { raft } from "../coordination/embedded.ts";
 import { ClusterError } from "../coordination/errors.ts";
-import { closeAfterSignal } from "../start/signals.ts";
+import { closeAfterSignal } from "../start/process/signals.ts";
 import { addrOf, ledBy, Machines, namesOf, type Running } from "./_harness.ts";
 
 const led = (all: readonly Running[]) => all.reduce((sum, one) => sum + ledBy(one), 0);

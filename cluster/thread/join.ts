@@ -9,14 +9,14 @@ import { assertBoolean, assertRange } from "../../kit/pure/arguments.ts";
 import { checkClientTls } from "../../transport/tls/credentials.ts";
 import { CREATE_LIFECYCLE, type CreateLifecycle } from "../member_lifecycle.ts";
 import type { ResolvedOptions } from "../member/resolved_options.ts";
-import { warnAboutEnvironment } from "../start/environment_warnings.ts";
-import { seedsOf } from "../start/option_checks.ts";
-import { closeOnSignals } from "../start/signals.ts";
+import { warnAboutEnvironment } from "../start/options/environment_warnings.ts";
+import { seedsOf } from "../start/options/option_checks.ts";
+import { closeOnSignals } from "../start/process/signals.ts";
 import { ThreadLifecycle } from "./application/lifecycle.ts";
 import { startWorker } from "./application/thread.ts";
 import type { EngineConfig, JoinSettings } from "./protocol.ts";
 import { simulateThread } from "./simulated.ts";
-import { AddressClaim, DEFAULT_LISTEN, type Joining } from "../start/hot_reload.ts";
+import { AddressClaim, DEFAULT_LISTEN, type Joining } from "../start/local/hot_reload.ts";
 
 const DEFAULT_MAX_BLOCK_MS = 30_000;
 

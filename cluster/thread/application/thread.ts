@@ -17,7 +17,7 @@ import type { Environment } from "../../coordination/strategy.ts";
 import { readVariables } from "../../../kit/environment.ts";
 import { callGuarded } from "../../../kit/guard.ts";
 import type { KeepAlive } from "../../../kit/keep_alive.ts";
-import { isClusterWorker } from "../../start/cluster_worker.ts";
+import { isClusterWorker } from "../../start/process/cluster_worker.ts";
 import { collectNearLimit } from "../../store/memory/collector.ts";
 import { type EngineMessage, type Envelope, isEnvelope } from "../protocol.ts";
 import { COUNTER, type SharedMemory } from "../shared_memory.ts";

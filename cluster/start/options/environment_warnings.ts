@@ -1,0 +1,62 @@
+import {
+  aliasedVariable,
+  isGranted,
+  type MemberVariable,
+  memberVariable,
+  readVariable,
+} from "../../../kit/environment.ts";
+import { backendOf } from "../../coordination/coordination.ts";
+import type { ResolvedOptions } from "../../member/resolved_options.ts";
+import { misspeltVariables } from "./misspelt_variables.ts";
+import { shown } from "../../../kit/pure/words.ts";
+import { warnIfShort } from "../../../kit/secrets.ts";
+
+/** Warns where a member starts with a short secret, or without a setting that the environment may have been meant to supply. */
+export function warnAboutEnvironment(
+  options: ResolvedOptions,
+  seeds: readonly string[],
+): void {
+  const { secret, discovery, coordination, logger } = options;
+  warnAboutTypos(options, seeds);
+  if (secret !== undefined) warnIfShort(secret, (message) => logger.warn(message));
+  const value = secret ?? aliasedVariable("SECRET");
+  if (value === null) {
+    logger.warn(
+      "CLUSTER_SECRET cannot be read, so this member has no secret: run Deno with --allow-env, or pass 'secret'",
+    );
+  } else if (!value) {
+    const empty = ["CK_SECRET", "CLUSTER_SECRET"].find((variable) =>
+      isGranted({ name: "env", variable }) && readVariable(variable) === ""
+    );
+    if (empty !== undefined) {
+      logger.warn(`${empty} is empty, so this member has no secret: give it a value, or unset it`);
+    }
+  }
+  const findsPeers = seeds.length > 0 || discovery !== undefined ||
+    backendOf(coordination)!.servers !== undefined;
+  if (!findsPeers && aliasedVariable("SEEDS") === null) {
+    logger.warn(
+      "this member has no seeds, and CLUSTER_SEEDS cannot be read: to join a cluster, run Deno with --allow-env, or pass seeds",
+    );
+  }
+}
+
+/** A similar name is no mistake if the member has the setting: the program may read that variable itself. */
+function warnAboutTypos(options: ResolvedOptions, seeds: readonly string[]): void {
+  const hasSetting: Readonly<Record<MemberVariable, boolean>> = {
+    CK_LISTEN: false,
+    CK_ADVERTISE: false,
+    CK_CLUSTER_NAME: options.clusterName !== "default",
+    CK_MEMBER: options.name !== undefined,
+    CK_DIR: backendOf(options.coordination)!.dir !== undefined,
+    CK_SEEDS: seeds.length > 0,
+    CK_MIN_CLUSTER_SIZE: options.minClusterSize !== undefined,
+    CK_SECRET: options.secret !== undefined,
+    CK_ACCEPTED_SECRETS: options.acceptedSecrets.length > 0,
+    CK_ENCRYPTION: options.encryption !== "preferred",
+  };
+  for (const [found, meant] of misspeltVariables(Object.keys(hasSetting) as MemberVariable[])) {
+    if (hasSetting[meant] || memberVariable(meant) !== undefined) continue;
+    options.logger.warn(`the variable ${shown(found)} is ignored: did you mean ${meant}?`);
+  }
+}
