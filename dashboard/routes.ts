@@ -5,6 +5,7 @@
  */
 import { type Context, Hono } from "hono";
 import type { Dashboard } from "./dashboard.ts";
+import { routePattern } from "./matched_routes.ts";
 
 /** Whether a request names a type, and does not rule it out with `q=0`. */
 function accepts(c: Context, type: string): boolean {
@@ -29,10 +30,12 @@ export function pageRoutes(load: () => Promise<Dashboard>): Hono {
     c.header("vary", "accept", { append: true });
   };
   app.get("/", root);
-  // People type `/cluster/`, too, which no other pattern matches. Hono 5 has no `routePath`: there it stays a 404.
+  // People type `/cluster/`, too, which no other pattern matches.
   app.get("/*", (c, next) => {
-    const { path, routePath } = c.req;
-    return path !== "/" && routePath === `${path}*` ? root(c, next) : next();
+    const { path } = c.req;
+    const isRoot = path !== "/" && path.endsWith("/") &&
+      path.split("/").length === routePattern(c).replace(/\{.*?\}/g, "").split("/").length;
+    return isRoot ? root(c, next) : next();
   });
   app.get("/status", async (c) => {
     const dashboard = await load();

@@ -29,7 +29,7 @@ const deno = [Deno.execPath(), "run", "-A"];
 /** A `bin` runs on the first `node` in the path, which may be too old. */
 const withNode = node === "node" ? [] : ["env", `PATH=${dirname(node)}:${Deno.env.get("PATH")}`];
 const tsc = `${tempDir}/tools/node_modules/typescript/bin/tsc`;
-const hono = "hono@4";
+const hono = "hono@5";
 /** The exports that import an optional peer. All others must load without it. */
 const PEERS: Readonly<Record<string, string>> = {
   "./adapters/bullmq": "bullmq@6",
@@ -304,7 +304,7 @@ async function withJsr(): Promise<void> {
       export const mount = (member: Cluster | Node | RaftNode) => new Hono().route("/", member.routes());`,
   });
   if (!await packAsJsr(`${folder}/jsr.tgz`)) throw new Error("Cannot continue: 'deno pack' failed");
-  if (!await step("JSR", ["npm", "install", "./jsr.tgz", "hono@4.7"], folder)) return;
+  if (!await step("JSR", ["npm", "install", "./jsr.tgz", "hono@5.0.0"], folder)) return;
   await step("JSR: one Hono", ["npm", "ls", "--parseable", "hono"], folder, /^.*hono\n$/);
   // JSR would install `@std`, which `deno pack` omits as it is linked.
   await Deno.symlink(`${rootFolder}tasks/links`, `${folder}/node_modules/@std`);

@@ -47,9 +47,9 @@ async function typesAgree(): Promise<boolean> {
     page.startsWith("docs/guides/") && code.startsWith("import { Cluster") &&
     code.includes("Cluster.join(")
   );
-  // Like `jsr:@hono/hono`, Hono 5 is a second copy, whose types differ from those of the package's.
+  // Like `jsr:@hono/hono`, Hono 4 is a second copy, whose types differ from those of the package's.
   const { page, code } = skippedBlocks().find(({ page }) => page === "docs/guides/embedding.md")!;
-  programs.push({ page, code }, { page, code: code.replace('"hono"', '"npm:hono@5"') });
+  programs.push({ page, code }, { page, code: code.replace('"hono"', '"hono4"') });
   using examples = writeExamples([
     ...docExamples(),
     ...programs.map(({ page, code }, i) => ({

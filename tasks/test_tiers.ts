@@ -49,7 +49,7 @@ const SLOW: readonly RegExp[] = [
 /** Quick files that take seconds. A plain `deno test` uses one core, so it leaves them out too. */
 const LONG: readonly RegExp[] = [
   /\/bullmq\/(backlog|standby)_test/, // BullMQ also needs permissions to load
-  /^cluster\/(thread\/blocked|http\/api|member\/(monitoring\/metrics\/\w+|backup\/format))_test/,
+  /^cluster\/(thread\/blocked|http\/(api|mounts)|member\/(monitoring\/metrics\/\w+|backup\/format))_test/,
   /^tests\/bursts_test/,
   /^cluster\/(acceptance\/(bad_input|secret_rotation)|client\/topology)_test/,
   /^cluster\/store\/(invalidation|operations|table\/table|wire\/methods)_test/,

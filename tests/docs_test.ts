@@ -335,7 +335,7 @@ const PROGRAMS = [
     blocks: ["Deno.serve(", "cluster.api()"],
     test: (code, api) =>
       run(
-        `${code.replace('"hono"', '"npm:hono@5"').replace("const requests", `${api}$&`)}
+        `${code.replace('"hono"', '"hono4"').replace("const requests", `${api}$&`)}
       await Cluster.join({ name: "second", listen: "127.0.0.1:0", seeds: ["127.0.0.1:3000"] });
       console.log(${get("3000/cluster", '{ headers: { accept: "text/html" } }')});
       console.log(${get("3000/cluster/status")});`,

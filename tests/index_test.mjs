@@ -591,6 +591,7 @@ for (
     "cluster/coordination/raft/original_test.ts",
     "cluster/http/api_test.ts",
     "cluster/http/forward_test.ts",
+    "cluster/http/mounts_test.ts",
     "cluster/member/backup/backup_test.ts",
     "cluster/member/backup/format_test.ts",
     "cluster/member/backup/large_test.ts",

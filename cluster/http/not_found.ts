@@ -1,4 +1,5 @@
 import type { Context, Hono } from "hono";
+import { matchedRoutes, routePattern } from "../../dashboard/matched_routes.ts";
 import type { ClusterCounts } from "../member/monitoring/counts.ts";
 
 /** Answers unknown paths below the API's mount point as JSON. */
@@ -10,10 +11,9 @@ export function addNotFound(app: Hono, counts: Pick<ClusterCounts, "addRequest">
   app.notFound(notFound);
   // `app.route()` leaves `notFound` behind. Paths that the app answers, and all others at its root, stay its own.
   app.use(async (c, next) => {
-    const isMountedBelow = c.req.routePath !== "/*";
-    const { routeIndex } = c.req;
+    const isOurs = routePattern(c) !== "/*" && c.req.routeIndex === matchedRoutes(c).length - 1;
     await next();
-    if (!isMountedBelow || c.req.routeIndex !== routeIndex || c.res.status !== 404) return;
+    if (!isOurs || c.res.status !== 404) return;
     c.res = undefined;
     c.res = notFound(c);
   });

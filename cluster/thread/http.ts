@@ -4,6 +4,7 @@
  * @module
  */
 import { Hono } from "hono";
+import { routePattern } from "../../dashboard/matched_routes.ts";
 import type { CallOptions } from "../../kit/calls.ts";
 import { untilAborted } from "../../kit/scheduling/clock_waits.ts";
 import { trimOldest } from "../../kit/pure/trim_oldest.ts";
@@ -93,7 +94,7 @@ export function relayedRoutes(
 
     const head = {
       api,
-      base: c.req.routePath.slice(0, -path.length) || "/",
+      base: routePattern(c).slice(0, -path.length) || "/",
       url,
       method,
       headers: [...headers],

@@ -11,7 +11,7 @@
 import { appendFileSync, cpSync, existsSync, realpathSync, rmSync, writeFileSync } from "node:fs";
 import { parseArgs } from "node:util";
 import { Hono } from "hono";
-import { serveStatic } from "hono/deno";
+import { serveStatic } from "@hono/deno";
 import { contents, llmsText, manualFiles } from "../package/manual.mjs";
 import { manifest } from "../package_copy.ts";
 import { npm, rootFolder, run, runtime } from "../runtimes.ts";

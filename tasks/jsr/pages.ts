@@ -9,9 +9,9 @@ const CLI = "node_modules/@ck/cluster/cli/mod.js";
 const INSTALL = `[Install the package](docs/installation.md#from-jsr) there:
 
 \`\`\`sh
-deno add jsr:@ck/cluster npm:hono@4        # Deno
-bunx jsr add @ck/cluster && bun add hono@4 # Bun
-npx jsr add @ck/cluster && npm i hono@4    # Node
+deno add jsr:@ck/cluster npm:hono@5        # Deno
+bunx jsr add @ck/cluster && bun add hono@5 # Bun
+npx jsr add @ck/cluster && npm i hono@5    # Node
 \`\`\``;
 
 const EDITS: readonly (readonly [page: string, from: RegExp, to: string])[] = [

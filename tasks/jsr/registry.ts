@@ -7,7 +7,7 @@ import { execFileSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import { mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { Hono } from "hono";
-import { serveStatic } from "hono/deno";
+import { serveStatic } from "@hono/deno";
 
 /** Starts a registry that keeps one version of each package in `folder`. */
 export function serveRegistry(folder: string): Deno.HttpServer<Deno.NetAddr> {

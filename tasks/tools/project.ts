@@ -52,7 +52,7 @@ export class Project implements AsyncDisposable {
   }
 
   async install(tools: readonly string[]): Promise<void> {
-    await this.run(["npm", "install", "--no-audit", "--no-fund", this.tarball, "hono@4", ...tools]);
+    await this.run(["npm", "install", "--no-audit", "--no-fund", this.tarball, "hono@5", ...tools]);
   }
 
   write(file: string, text: string): void {

@@ -80,6 +80,6 @@ export async function createProject(drive: string): Promise<void> {
   mkdirSync(folder, { recursive: true });
   await packages();
   cpSync(await packed(), `${folder}/package.tgz`);
-  await npm(["install", "--prefer-offline", "./package.tgz", "hono@4"], folder);
+  await npm(["install", "--prefer-offline", "./package.tgz", "hono@5"], folder);
   writeFileSync(`${folder}/app.mts`, codeBlock("getting-started.md", "Cluster.join"));
 }

@@ -63,7 +63,7 @@ export interface ListenOptions {
    */
   readonly maxBodyBytes?: number;
   /**
-   * On Bun, the handlers and settings of your own WebSockets, as for `Bun.serve`: for example, `websocket` of `hono/bun`.
+   * On Bun, the handlers and settings of your own WebSockets, as for `Bun.serve`: for example, `websocket` of `@hono/bun`.
    * Not with `tls` there. Deno and Node need no option, and ignore it.
    *
    * @default {undefined} on Bun, `server.upgrade()` throws

@@ -54,7 +54,7 @@ export function deferringUpgrades(handler: RequestHandler, hasHandlers: boolean)
 function refusingUpgrades(server: BunServer): BunServer {
   const refuse = (): never => {
     throw new TypeError(
-      "Cannot upgrade as listen() has no handlers for your WebSockets: pass them as its option 'websocket', such as websocket of hono/bun",
+      "Cannot upgrade as listen() has no handlers for your WebSockets: pass them as its option 'websocket', such as websocket of @hono/bun",
     );
   };
   return new Proxy(server, {

@@ -18,9 +18,9 @@ const pem = (name) =>
 async function application(hasTls = false) {
   const { upgradeWebSocket, websocket } =
     await (IS_DENO
-      ? import("hono/deno")
+      ? import("@hono/deno")
       : IS_BUN && !hasTls
-      ? import("hono/bun")
+      ? import("@hono/bun")
       : import("@hono/node-server"));
   const closed = Promise.withResolvers();
   const yours = upgradeWebSocket(() => ({
