@@ -11,6 +11,8 @@ interface Route {
   readonly path: string;
 }
 
+type MatchResult = [matches: [[handler: unknown, route: Route]][]];
+
 /**
  * The matching routes, in the order in which they run. `hono/route` reads them under a symbol that
  * is private to its copy of Hono, and the application may have another copy: JSR's, or the CommonJS
@@ -19,9 +21,8 @@ interface Route {
 export function matchedRoutes(c: Context): readonly Route[] {
   const request: object = c.req;
   if (request instanceof HonoRequest) return ofOwnCopy(c);
-  const result: [[[unknown, Route]][]] | undefined = Object
-    .getOwnPropertySymbols(Object.getPrototypeOf(request))
-    .map((key) => Reflect.get(request, key)).find(Array.isArray) as never;
+  const result = Object.getOwnPropertySymbols(Object.getPrototypeOf(request))
+    .map((key) => Reflect.get(request, key)).find(Array.isArray) as MatchResult | undefined;
   return result?.[0].map(([[, route]]) => route) ?? Reflect.get(request, "matchedRoutes") ?? [];
 }
 
