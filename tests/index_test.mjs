@@ -723,7 +723,6 @@ for (
     "sim/campaign/determinism_test.ts",
     "sim/campaign/shrink_test.ts",
     "sim/cluster/disks/ledger_test.ts",
-    "sim/cluster/durability/forgotten_epochs_test.ts",
     "sim/cluster/durability/write_history_test.ts",
     "sim/cluster/run_test.ts",
     "sim/cluster/scenarios/disks_test.ts",

@@ -64,13 +64,11 @@ describe("unawaited calls of one member on one key", () => {
     }
   });
 
-  for (const maxProtocol of [1, 2, 3]) {
-    it(`let a read see the write before it, and not the next, at level ${maxProtocol}`, async () => {
-      const { store } = await follower({ maxProtocol });
-      const reads = range(20).map((i) => (store.set("k", i), store.get("k")));
-      assertEquals(await Promise.all(reads), range(20));
-    });
-  }
+  it("let a read see the write before it, and not the next", async () => {
+    const { store } = await follower();
+    const reads = range(20).map((i) => (store.set("k", i), store.get("k")));
+    assertEquals(await Promise.all(reads), range(20));
+  });
 
   it("stay in order through a failover, with small and large values", async () => {
     const { world, store, leader } = await follower();

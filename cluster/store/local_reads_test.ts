@@ -38,10 +38,6 @@ describe("a default read on a follower", () => {
     assertEquals(await isLocal("k"), false);
   });
 
-  it("goes to the leader below protocol level 3", async () => {
-    assertEquals(await (await three({ maxProtocol: 2 })).isLocal("k"), false);
-  });
-
   it("sees each write at once, and is local again soon", async () => {
     const { world, leader, follower, isLocal } = await three();
     for (const i of range(3)) {

@@ -220,20 +220,18 @@ describe("getOrSet", () => {
 });
 
 describe("a store's handle", () => {
-  for (const maxProtocol of [1, 2]) {
-    it(`reads its member's own writes from a follower, at level ${maxProtocol}`, async () => {
-      const { members } = await clusterOf("abc", { maxProtocol });
-      const store = members.find((member) => !member.isLeader("k")).store("s");
-      const read = async () => [
-        await store.get("k", { from: "nearest" }),
-        await Array.fromAsync(store.entries()),
-      ];
-      await store.set("k", 1);
-      assertEquals(await read(), [1, [["k", 1]]]);
-      await store.delete("k");
-      assertEquals(await read(), [undefined, []]);
-    });
-  }
+  it("reads its member's own writes from a follower", async () => {
+    const { members } = await clusterOf("abc");
+    const store = members.find((member) => !member.isLeader("k")).store("s");
+    const read = async () => [
+      await store.get("k", { from: "nearest" }),
+      await Array.fromAsync(store.entries()),
+    ];
+    await store.set("k", 1);
+    assertEquals(await read(), [1, [["k", 1]]]);
+    await store.delete("k");
+    assertEquals(await read(), [undefined, []]);
+  });
 
   it("yields a led entry only after its pending write", async () => {
     const { world, members: [a] } = await clusterOf("ab", { partitions: 1 });

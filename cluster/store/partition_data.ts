@@ -15,7 +15,7 @@ export type Refusal =
   | "elsewhere"
   /** 32 MiB of the partition, or 128 MiB of the member, are uncommitted. */
   | "overloaded"
-  /** No message can carry the change. At protocol level 1 it may have 24 MiB. */
+  /** No message can carry the change. */
   | "tooLarge"
   /** The change adds data while a replica's member is full, or the leader's disk accepts no writes. */
   | "full";

@@ -241,7 +241,7 @@ for (const [kind, { command, limitOf, open }] of Object.entries(KINDS)) {
       assertEquals(await healthLater(), "healthy");
     });
 
-    it("can be reclaimed after a restore if they could before, and never below level 8", async () => {
+    it("can be reclaimed after a restore if they could before", async () => {
       const { members: [source] } = await clusterOf("a");
       await fill(source, 1);
       const { write, clear } = open(source, "x", 1e6);
@@ -252,16 +252,6 @@ for (const [kind, { command, limitOf, open }] of Object.entries(KINDS)) {
       await target.restore(backup.stream());
       await reclaim(target, kind, "0", "x");
       assertEquals(runtimeOf(target).state[kind].map(({ name }) => name), ["0"]);
-      const { members: [old] } = await clusterOf("a", { maxProtocol: 7 });
-      await old.restore(backup.stream());
-      await assertRefused(
-        admin(old, "/drop-policy", { [kind.slice(0, -1)]: "x" }),
-        "upgradePending",
-      );
-      assertEquals((await admin(old, "/policies")).map(({ kept }) => kept), [
-        "earlierRelease",
-        "earlierRelease",
-      ]);
     });
   });
 }

@@ -78,23 +78,16 @@ const changesOf = (member) =>
   );
 
 describe("list() and clear() of a few keys", () => {
-  for (
-    const [maxProtocol, requests, changes] of [[5, { scan: 12, clear: 24 }, 24], [6, {
-      survey: 9,
-      clear: 1,
-    }, 1]]
-  ) {
-    it(`send ${JSON.stringify(requests)} at level ${maxProtocol}`, async () => {
-      const { members: [member] } = await clusterOf("abc", { partitions: 12, maxProtocol });
-      const store = member.store("sessions");
-      await fill(store, 0, 400);
-      await store.set("ada:phone", 1);
-      const counts = watch(member), before = changesOf(member);
-      assertEquals(await keysOf(store, "ada"), ["ada:phone"]);
-      assertEquals(await Promise.all(range(2).map(() => store.clear({ prefix: "ada:" }))), [1, 0]);
-      assertEquals([counts, changesOf(member) - before], [requests, changes]);
-    });
-  }
+  it("send a survey to each leader, and change only the partitions with such keys", async () => {
+    const { members: [member] } = await clusterOf("abc", { partitions: 12 });
+    const store = member.store("sessions");
+    await fill(store, 0, 400);
+    await store.set("ada:phone", 1);
+    const counts = watch(member), before = changesOf(member);
+    assertEquals(await keysOf(store, "ada"), ["ada:phone"]);
+    assertEquals(await Promise.all(range(2).map(() => store.clear({ prefix: "ada:" }))), [1, 0]);
+    assertEquals([counts, changesOf(member) - before], [{ survey: 9, clear: 1 }, 1]);
+  });
 
   it(
     "list locally while a member has every replica, and index its followers only for that long",

@@ -78,7 +78,7 @@ export interface StoreEntry<V> {
  *
  * Invalid arguments reject with a `TypeError` or `RangeError`. A call is retried for 30 s, and
  * then rejects with a `ClusterError` whose `reason` names the cause and whose `outcome` says
- * whether it may have happened. `tooLarge`, `full` and `upgradePending` reject without that wait.
+ * whether it may have happened. `tooLarge` and `full` reject without that wait.
  *
  * @example Usage
  * ```ts

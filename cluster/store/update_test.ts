@@ -2,7 +2,7 @@
 import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { describe, it } from "node:test";
 import { UNCHANGED, withTtl } from "../mod.ts";
-import { assertRefused, clusterOf, range } from "./_harness.ts";
+import { clusterOf, range } from "./_harness.ts";
 import { runtimeOf } from "./wal/_harness.ts";
 
 async function setUp(options) {
@@ -82,16 +82,6 @@ describe("withTtl()", () => {
     await assertRejects(() => store.update("k", () => [UNCHANGED]), TypeError, "it is no value");
     assertEquals(await store.get("k"), undefined);
   });
-
-  for (const maxProtocol of [1, 7]) {
-    it(`is refused at level ${maxProtocol}, where UNCHANGED works`, async () => {
-      const { store } = await setUp({ maxProtocol });
-      await store.set("k", "ada");
-      await assertRefused(renew(store, "ada"), "upgradePending", "8: upgrade @ck/cluster");
-      assertEquals(await store.update("k", () => UNCHANGED), "ada");
-      assertEquals(await store.update("k", () => UNCHANGED, { id: "once" }), "ada");
-    });
-  }
 });
 
 describe("UNCHANGED", () => {

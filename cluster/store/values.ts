@@ -8,9 +8,7 @@ import { blankOf } from "../../kit/pure/blank.ts";
 import { encodeBase64 } from "@std/encoding";
 import { Buffer } from "node:buffer";
 import { bufferFromBase64, bytesFromBase64 } from "../../kit/base64.ts";
-import { hasFeature } from "../coordination/core/features.ts";
 import type { State } from "../coordination/core/state.ts";
-import { upgradePending } from "../coordination/protocol.ts";
 import { hidesContent } from "./hidden_content.ts";
 import {
   type Convert,
@@ -29,7 +27,7 @@ const PARTS_PER_CHUNK = 4_096;
 /** A value that grows beyond this length is measured, which refuses it much sooner than writing would. */
 const MEASURE_AFTER_LENGTH = 128 * 1024;
 const MIN_TAGGED_LENGTH = `{"${TAG}":{"Set":[]}}`.length;
-/** Decodes to `undefined`, from protocol level 3 on. */
+/** Decodes to `undefined`. */
 export const NO_VALUE: string = `{"${TAG}":{"Undefined":""}}`;
 
 /** Decides which types may be encoded: all members must be able to read them. */
@@ -43,7 +41,7 @@ export interface Readers {
  * @param convert Replaces each part of a value that is not plain JSON, as {@link storedFormOf} does.
  * @param rule Names the value's place and limit in the error `tooLarge`.
  * @throws {TypeError} When a part is not plain data, such as a function or a class instance. The message names it.
- * @throws {ClusterError} `tooLarge`, without encoding the rest; `upgradePending`.
+ * @throws {ClusterError} `tooLarge`, without encoding the rest.
  */
 export function encodeValue(
   value: unknown,
@@ -230,13 +228,14 @@ class ValueWriter {
   #tagged(value: unknown, path: string, depth: number): void {
     const type = typeOf(value);
     const readers = this.#readers;
-    const hasNewTypes = readers !== undefined && hasFeature(readers.state, "extendedValues");
     if (type === "Uint8Array") {
       const { buffer, byteOffset, length } = value as Uint8Array;
       this.#hasBinary = true;
       this.#assertRoom(Math.ceil(length * 4 / 3));
       const base64 = `"${encodeBase64(new Uint8Array(buffer, byteOffset, length))}"`;
-      const content = hasNewTypes && Buffer.isBuffer(value) ? `{"Buffer":${base64}}` : base64;
+      const content = readers !== undefined && Buffer.isBuffer(value)
+        ? `{"Buffer":${base64}}`
+        : base64;
       return this.#write(`{"${TAG}":${content}}`);
     }
     const isCollection = type === "Map" || type === "Set";
@@ -253,7 +252,6 @@ class ValueWriter {
         `Cannot encode a value as it must be JSON data, Uint8Array, Buffer, Date, Map, Set or bigint: ${path} is ${what}`,
       );
     }
-    if (!hasNewTypes) throw upgradePending(readers.state, `encode a ${type}`, "extendedValues");
     // Hexadecimal digits take linear time to compute, unlike decimal ones.
     if (typeof value === "bigint") this.#assertRoom(value.toString(16).length);
     this.#write(`{"${TAG}":{"${type}":`);

@@ -1,12 +1,12 @@
 // @ts-nocheck: test code
-import { assert, assertEquals, assertMatch, assertThrows } from "@std/assert";
+import { assert, assertEquals, assertThrows } from "@std/assert";
 import * as fc from "fast-check";
 import { Buffer } from "node:buffer";
 import { describe, it } from "node:test";
 import { runInNewContext } from "node:vm";
 import { packAll } from "../member/relay/protocol.ts";
 import { objects } from "../services/objects/mod.ts";
-import { assertRefused, clusterOf, usageOf } from "./_harness.ts";
+import { assertRefused, clusterOf } from "./_harness.ts";
 import { decodeValue, encodeValue } from "./values.ts";
 import { runtimeOf } from "./wal/_harness.ts";
 
@@ -135,33 +135,5 @@ describe("values", () => {
     await a.setting("s").set(RICH);
     assertEquals([await b.store("s").get("k"), a.setting("s").value], [RICH, RICH]);
     for (const remote of remotes) assertEquals(await remote.get("k").echo(RICH), RICH);
-  });
-});
-
-describe("a cluster at protocol level 1", () => {
-  it("does what it always did, refuses what is new, and gains that with its last upgrade", async () => {
-    const { world, members: [old], join, warnings } = await clusterOf("o", { maxProtocol: 1 });
-    const b = await join("b", { maxProtocol: 2 });
-    const store = b.store("s", { evict: "lru" });
-    await store.set("k", Buffer.from([1]), { ttlMs: 1 });
-    assertMatch(warnings.join(), /ttlMs is ignored/);
-    const calls = [
-      store.add("k", 1),
-      store.take("k"),
-      store.touch("k"),
-      store.increment("k"),
-      store.clear(),
-      store.list().next(),
-      store.getOrSet("k", () => 1),
-      store.set("k", RICH),
-      b.setting("s").set(RICH),
-    ];
-    await Promise.all(calls.map((call) => assertRefused(call, "upgradePending")));
-    await old.close();
-    await world.advance(5_000);
-    assertEquals([await store.take("k"), usageOf(b).isEvictable("s\0")], [
-      new Uint8Array([1]),
-      true,
-    ]);
   });
 });

@@ -103,7 +103,6 @@ export class ClusterWorld {
 
   /** A member observed a state. */
   committed(process: Process, state: State): void {
-    this.durability.committed(state);
     if (state.cluster === this.givenUp || this.#isApart(process)) {
       process.state = state;
       return;

@@ -18,7 +18,7 @@ export class ReleasedStatements extends DataStatements {
   }
 
   override fence(fences: readonly Fence[]): readonly Statement[] {
-    const [format, [, ids, epochs, revisions, label]] = super.fence(fences, false);
+    const [format, [, ids, epochs, revisions, label]] = super.fence(fences);
     return [format, [
       `INSERT INTO ${this.#table} AS head (key, id, epoch, revision)
         SELECT $1::text, * FROM unnest($2::text[], $3::bigint[], $4::bigint[])

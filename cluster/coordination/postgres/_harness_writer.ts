@@ -23,7 +23,7 @@ for (let epoch = 1; epoch < 10_000; epoch++) {
   const text = "x".repeat(epoch % 2 === 0 ? 10 : 50_000);
   const rows = [{ isRequest: false, key: "k", text, position: epoch, expiresAtMs: Infinity }];
   const value = new TextEncoder().encode(String(epoch));
-  await storage.fence("x", [fence], true);
+  await storage.fence("x", [fence]);
   await client.swap({ key: "/key", expected, value, changes: [] }, signal);
   expected = value;
   process.stdout.write(".");

@@ -92,7 +92,7 @@ export class DataStatements {
   }
 
   /** Returns the `id`, `epoch`, `revision` and `value` of each head. Sorting avoids deadlocks. */
-  fence(fences: readonly Fence[], mayMove: boolean): readonly Statement[] {
+  fence(fences: readonly Fence[]): readonly Statement[] {
     const sorted = fences.toSorted((a, b) => a.partition - b.partition);
     const given = "unnest($1::text[], $2::bigint[], $3::bigint[]) AS given (id, epoch, revision)";
     const values = [
@@ -115,14 +115,13 @@ export class DataStatements {
       [
         `WITH due AS (SELECT id, tip_id, value, epoch, given.revision
           FROM ${this.#heads} JOIN ${given} USING (id, epoch)
-          WHERE id = ANY($1::text[]) AND given.revision >= coalesce(heads.revision, 0) AND (is_moved OR $4::boolean)),
+          WHERE id = ANY($1::text[]) AND given.revision >= coalesce(heads.revision, 0)),
         tips AS (INSERT INTO ${this.#table} (id, value, position, epoch, revision)
           SELECT coalesce(tip_id, ${tipId("0")}), value, 0, epoch, revision FROM due
           ON CONFLICT (id) DO UPDATE SET value = excluded.value, epoch = excluded.epoch, revision = excluded.revision)
         UPDATE ${this.#table} SET value = ${MOVED}, revision = NULL
         WHERE id = ANY(ARRAY(SELECT id FROM due)) AND revision IS NOT NULL`,
         ...values,
-        String(mayMove),
       ],
       [
         `SELECT id, epoch::text, revision::text, value FROM ${this.#heads} WHERE id = ANY($1::text[])`,
@@ -279,7 +278,7 @@ function tipQuery(table: string, columns: string): string {
 /** The relation `heads`, in which moved heads have the `revision` and `value` of their tips. */
 function headsQuery(table: string): string {
   const isMoved = `(head.revision IS NULL OR head.value = ${MOVED})`;
-  return `(SELECT head.id, head.epoch, tip.id AS tip_id, ${isMoved} AS is_moved,
+  return `(SELECT head.id, head.epoch, tip.id AS tip_id,
       coalesce(head.revision, CASE WHEN tip.epoch = head.epoch THEN tip.revision END) AS revision,
       CASE WHEN ${isMoved} AND tip.id IS NOT NULL THEN tip.value ELSE head.value END AS value
     FROM ${table} AS head LEFT JOIN LATERAL ${tipQuery(table, "*")} AS tip ON true) AS heads`;

@@ -68,10 +68,9 @@ export class PostgresStorage implements PartitionStorage {
   async fence(
     lineage: string,
     fences: readonly Fence[],
-    mayMove: boolean,
   ): Promise<readonly Head[]> {
     await this.open();
-    const rows = await this.#query("data_fence", lineage, (sql) => sql.fence(fences, mayMove));
+    const rows = await this.#query("data_fence", lineage, (sql) => sql.fence(fences));
     if (rows.length < fences.length) {
       throw new KeyValueError(
         "away",

@@ -56,7 +56,7 @@ export function checkPolicy({ evict, maxBytes, persist }: StorePolicyOptions): v
 
 /** An internal option of `get`: unless it is a local hit, the leader waits for the key's uncommitted writes, of any member. */
 export const AWAIT_PENDING_WRITES: unique symbol = Symbol.for("@ck/cluster awaitPendingWrites");
-/** An internal option of `set`, from protocol level 3 on: an absent key stays absent. */
+/** An internal option of `set`: an absent key stays absent. */
 export const IF_EXISTS: unique symbol = Symbol.for("@ck/cluster ifExists");
 /** An internal option of a leader-only `increment`: a rate limiter's limit. The leader may then count in memory. */
 export const HIT_LIMIT: unique symbol = Symbol.for("@ck/cluster hitLimit");

@@ -46,24 +46,15 @@ interface Clearing {
   readonly listeners: Map<number, (() => void)[]>;
 }
 
-/** Options of {@link CallOrder}. */
-export interface CallOrderOptions {
-  /** Sends a call, which may finish at once. */
-  readonly start: (call: Call) => void;
-  /** Whether leaders know the operation `read`. */
-  readonly canLogReads: () => boolean;
-  /** Whether leaders check the order of the operation `call`. */
-  readonly canPipelineCalls: () => boolean;
-}
-
 /** Decides when each call may start, so that the calls of a key take effect in order. */
 export class CallOrder {
-  readonly #options: CallOrderOptions;
+  readonly #start: (call: Call) => void;
   readonly #keys = new KeyIndex<KeyCalls>();
   readonly #clearings = new Set<Clearing>();
 
-  constructor(options: CallOrderOptions) {
-    this.#options = options;
+  /** @param start Sends a call, which may finish at once. */
+  constructor(start: (call: Call) => void) {
+    this.#start = start;
   }
 
   /** Whether an unfinished call may change the key. */
@@ -181,16 +172,14 @@ export class CallOrder {
       if (call.signal?.aborted) break;
       if (call.blockers > 0 || calls.started >= calls.maxStarted) break;
       const { previous, operation: { type, key } } = call;
-      if (previous !== undefined && type === "call" && !this.#options.canPipelineCalls()) break;
       if (previous !== undefined && !runTogether(previous, call)) {
         const hasBacklog = calls.writes - calls.startedWrites >= BACKLOG_WRITES;
         if (type !== "get" || !isPipelined(previous) || !hasBacklog) break;
-        if (!this.#options.canLogReads()) break;
         call.operation = operation("read", key);
       }
       calls.firstHeld = call.next;
       setHeld(calls, call, false);
-      this.#options.start(call);
+      this.#start(call);
     }
     calls.isAdvancing = false;
   }

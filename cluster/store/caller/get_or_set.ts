@@ -1,7 +1,6 @@
 import { abortable } from "@std/async";
-import { hasFeature } from "../../coordination/core/features.ts";
 import { ClusterError } from "../../coordination/errors.ts";
-import { NEW_TOKEN, NO_TOKEN } from "../core/claims.ts";
+import { NEW_TOKEN } from "../core/claims.ts";
 import { type Operation, operation } from "../core/operation.ts";
 import { deepStoredFormOf } from "../value_forms.ts";
 import { decodeValue, encodeStored, MAX_VALUE_LENGTH, storeRule } from "../values.ts";
@@ -86,13 +85,12 @@ export class SingleFlight {
   }
 
   async #fly(miss: Miss, flight: Flight): Promise<Loaded> {
-    const { local, data } = this.#context;
+    const { local } = this.#context;
     const owner = JSON.stringify(this.#context.uniqueName());
-    const wanted = hasFeature(data, "loaderTokens") ? NEW_TOKEN : NO_TOKEN;
     for (;;) {
       // A claim outlasts a failover, during which it cannot be renewed.
       const claimMs = Math.max(local.timing.recoveryMs, local.failoverMs);
-      const claim = operation("claim", miss.key, owner, wanted, claimMs);
+      const claim = operation("claim", miss.key, owner, NEW_TOKEN, claimMs);
       const [result, validAt] = await this.#request(miss, claim).catch((error) =>
         this.#notStored(miss, error)
       ) ??
@@ -102,7 +100,7 @@ export class SingleFlight {
         return { value: (await this.#compute(miss)).value, validAt };
       }
       if (result.type === "done") {
-        const argument = Number(result.result ?? NO_TOKEN);
+        const argument = Number(result.result);
         return await this.#fill(miss, { ...claim, argument }, validAt, flight);
       }
       const loaded = loadedOf([result, validAt]);
@@ -129,7 +127,7 @@ export class SingleFlight {
           .catch((error) => this.#notStored(miss, error));
       if (filled === undefined) {
         const releasedAt = ++this.#tick;
-        const isValid = isTrue(await this.#waiting(release())) || token === NO_TOKEN;
+        const isValid = isTrue(await this.#waiting(release()));
         return { value, validAt: isValid ? releasedAt : claimedAt };
       }
       if (isTrue(filled[0])) return { value, validAt: filled[1] };
@@ -157,7 +155,7 @@ export class SingleFlight {
       void renew();
     };
     let cancel = clock.setTimer(timing.attemptMs, onTimer);
-    if (claim.argument !== NO_TOKEN) flight.verify = () => void this.#waiting(renew());
+    flight.verify = () => void this.#waiting(renew());
     return stop;
   }
 

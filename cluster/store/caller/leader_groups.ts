@@ -1,10 +1,9 @@
-import { hasFeature } from "../../coordination/core/features.ts";
 import type { State } from "../../coordination/core/state.ts";
 
 /** The partitions that one member leads. */
 export interface LeaderGroup {
   readonly partitions: readonly number[];
-  /** False for the partitions without a leader, and for all below protocol 6. */
+  /** False for the partitions without a leader. */
   readonly canSurvey: boolean;
 }
 
@@ -14,10 +13,9 @@ const groupsByState = /* @__PURE__ */ new WeakMap<State, readonly LeaderGroup[]>
 export function leaderGroupsOf(state: State): readonly LeaderGroup[] {
   const known = groupsByState.get(state);
   if (known !== undefined) return known;
-  const hasSurveys = hasFeature(state, "memberPrefixRequests");
   const byLeader = Map.groupBy(
     state.partitions.keys(),
-    (partition) => hasSurveys ? state.partitions[partition]!.leader?.member : undefined,
+    (partition) => state.partitions[partition]!.leader?.member,
   );
   const groups = [...byLeader].map(([leader, partitions]) => ({
     partitions,

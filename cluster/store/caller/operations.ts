@@ -4,7 +4,6 @@
  *
  * @module
  */
-import { hasFeature } from "../../coordination/core/features.ts";
 import type { Returned } from "../../coordination/engine.ts";
 import { namedRequest } from "../core/deduplication.ts";
 import { namespaceOf } from "../core/keys.ts";
@@ -108,14 +107,14 @@ export class StoreOperations {
     settings: WriteSettings = NO_SETTINGS,
   ): Promise<Text | undefined> {
     const context = this.#context;
-    let reservationMs = !hasFeature(context.data, "keyReservations") ? 0 : RESERVATION_MS;
+    let reservationMs = RESERVATION_MS;
     const first = operation("reserve", key, null, reservationMs, ttlMs, settings.leaderOnly);
     return this.#run(store, partition, first, settings, (result, call) => {
       const sent = call.operation;
       if (result.type === "done") return result.result === undefined ? sent.text : result.result;
       const startedMs = context.clock.now();
-      if (isSwap(sent.type)) call.keyCalls!.contendedAtMs = startedMs;
-      if (isSwap(sent.type) && reservationMs > 0) {
+      if (isSwap(sent.type)) {
+        call.keyCalls!.contendedAtMs = startedMs;
         reservationMs = Math.min(2 * reservationMs, context.local.leaseMs);
         return void (call.operation = {
           ...sent,

@@ -12,7 +12,7 @@ function update(...results) {
   const call = { openWrites: 0, keyCalls: {} };
   const run = (_, operation, __, handle) => Object.assign(call, { operation, handle });
   new StoreOperations({
-    data: { level: 8, stats: new StoreStats() },
+    data: { stats: new StoreStats() },
     state: {},
     local: { leaseMs: 1_000 },
     clock: { now: () => 0 },

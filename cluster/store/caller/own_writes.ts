@@ -15,7 +15,7 @@ export class OwnWrites {
 
   /** Notes a write of this member as committed. */
   add(partition: number, committed: Mark): void {
-    // Protocol 1 tells no position. An in-sync replica has the write somewhere in its log.
+    // A partition without data tells no position, so the whole log of the local replica counts.
     if (committed.position === 0) return this.#addUnknown(partition);
     const replica = this.#data.replica(partition);
     // A leader must do its own commits, which also update the index of its log's tail.

@@ -30,7 +30,7 @@ describe("OwnWrites", () => {
     assertEquals(early, undefined);
   });
 
-  it("covers a write of protocol 1 that is acknowledged just before the replica is promoted", () => {
+  it("covers a write without a position that is acknowledged just before the replica is promoted", () => {
     const replica = withUncommittedWrite();
     let isInSync = false;
     const ownWrites = new OwnWrites({ replica: () => isInSync ? replica : undefined });

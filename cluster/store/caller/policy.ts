@@ -1,5 +1,4 @@
 import type { ConfigureStore, Declared, Ordered } from "../../coordination/core/commands.ts";
-import { type Feature, hasFeature } from "../../coordination/core/features.ts";
 import {
   committedVersion,
   isRestoration,
@@ -34,7 +33,6 @@ export interface PolicyOrigin extends Declared, Ordered {
   readonly isFirst?: boolean;
 }
 
-const CONFIGURE = "configure a store";
 const RETRY_MS = 250;
 
 /** The member's one instance. */
@@ -43,14 +41,13 @@ export function storePoliciesOf(context: StoreContext): Declarations<DeclaredPol
     new Declarations({
       commit: ({ name, policy, version }) =>
         detached(() => commitPolicy(context, name, policy, { declaredVersion: version })),
-      // Below that level, the data plane holds the writes that a database would store under the wrong policy.
-      holdsCalls: () => hasFeature(context.state, "reclaimedPolicies"),
+      holdsCalls: () => true,
       merge: withEarlierLimits,
     }));
 }
 
 /**
- * Commits a policy after the store's earlier ones, as soon as the protocol level allows.
+ * Commits a policy after the store's earlier ones.
  *
  * @returns The version of the declaration, or {@link NO_ROOM}.
  * @throws {ClusterError} `noLeader`, `restoring`
@@ -78,21 +75,12 @@ export async function commitPolicy(
   const commits = context.components.get(STORE_COMMITS, () => new Map());
   const commit = async (previous: Promise<unknown> | undefined) => {
     await previous?.catch(() => {});
-    const features: readonly Feature[] = !setsPersist
-      ? ["memoryBudget"]
-      : keepsLimits
-      ? ["databasePersistence"]
-      : ["memoryBudget", "databasePersistence"];
-    let version: number | undefined;
-    for (const feature of features) {
-      await context.until((state) => hasFeature(state, feature), CONFIGURE);
-      version = await propose(context, command, order === undefined || isFirst === true);
-      if (version === undefined) return ignore(context);
-    }
+    const version = await propose(context, command, order === undefined || isFirst === true);
+    if (version === undefined) return ignore(context);
     return committedVersion(context.state, policyNamed(context.state, "stores", name), {
       declaredVersion,
       isDefault: !command.evict && !isLimited && !setsPersist,
-      version: keepsLimits ? OLDEST_DECLARATION : version!,
+      version: keepsLimits ? OLDEST_DECLARATION : version,
     });
   };
   const release = holdWrites(context, storeNamespace(name));

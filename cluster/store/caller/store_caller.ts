@@ -8,7 +8,6 @@ import { blankOf } from "../../../kit/pure/blank.ts";
 import { CALL_TIMEOUT_MS } from "../../coordination/core/timing.ts";
 import { runStep } from "../../../kit/faults.ts";
 import { tuple } from "../../../kit/pure/tuple.ts";
-import { hasFeature } from "../../coordination/core/features.ts";
 import { NO_STATE, type State } from "../../coordination/core/state.ts";
 import { ClusterError } from "../../coordination/errors.ts";
 import type { Caller } from "../../coordination/engine.ts";
@@ -72,14 +71,10 @@ export interface StoreCallerOptions {
 export class StoreCaller {
   readonly ownWrites: OwnWrites;
   readonly pacer: ReadPacer;
-  readonly order: CallOrder = new CallOrder({
-    start: (call) => this.#start(call),
-    canLogReads: () => hasFeature(this.#data, "callOrder"),
-    canPipelineCalls: () => hasFeature(this.#data, "procedureCallOrder"),
-  });
+  readonly order: CallOrder = new CallOrder((call) => this.#start(call));
   readonly unreplicated: UnreplicatedWrites = new UnreplicatedWrites((id) => this.barrier(id));
   readonly #context: Context;
-  readonly #data: Pick<DataPlane, "route" | "replica" | "level">;
+  readonly #data: Pick<DataPlane, "route" | "replica">;
   readonly #id: string;
   readonly #options: StoreCallerOptions;
   readonly #calls = new CallList((call, reason) => this.#fail(call, reason));
@@ -111,7 +106,7 @@ export class StoreCaller {
 
   constructor(
     context: Context,
-    data: Pick<DataPlane, "route" | "replica" | "level">,
+    data: Pick<DataPlane, "route" | "replica">,
     options: StoreCallerOptions,
   ) {
     this.#context = context;
@@ -311,15 +306,14 @@ export class StoreCaller {
       ? operation.type === "clear" ||
         (operation.type === "call" && operation.argument === HAS_PAGES)
       : !isRead(operation.type);
-    if (isOrdered && hasFeature(this.#data, "callOrder")) operation.stamp = this.#stampOf(call);
-    if (operation.type === "claim" && hasFeature(this.#data, "requestOrder")) {
+    if (isOrdered) operation.stamp = this.#stampOf(call);
+    if (operation.type === "claim") {
       const epoch = this.#state.partitions[call.partition]?.leader?.epoch ?? 0;
       operation.stamp = new OrderStamp(`${this.#id} claims`, epoch, this.#claimGeneration, 0, 0);
     }
     operation.request = call.request;
     if (policy !== undefined && !isRead(operation.type)) operation.policyVersion = policy.version;
-    operation.isFirstAttempt = call.attempts === 0 && call.request !== undefined &&
-      hasFeature(this.#data, "unloggedAttempts");
+    operation.isFirstAttempt = call.attempts === 0 && call.request !== undefined;
     this.#data.route(call.partition, operation, new Attempt(this, call));
   }
 
@@ -354,9 +348,7 @@ export class StoreCaller {
     const { operation, partition } = call;
     if (result.type === "done" && call.request !== undefined) {
       if (!operation.leaderOnly) this.ownWrites.add(partition, result);
-      else if (hasFeature(this.#data, "readLeases")) {
-        this.unreplicated.add(partition, operation.key, call.startedMs);
-      }
+      else this.unreplicated.add(partition, operation.key, call.startedMs);
       // After a retry, the stamp may be later than that of the attempt that was served.
       if (
         this.#unfenced.size > 0 && call.attempts === 1 &&
@@ -366,8 +358,7 @@ export class StoreCaller {
       const length = (result.result === undefined ? operation.text : result.result)?.length ?? 0;
       // The response to a queue's call is mostly data that its stored result lacks.
       if (
-        length > LARGE_RESULT_LENGTH && hasFeature(this.#data, "storedResults") &&
-        (operation.type !== "call" || !isGrouped(operation.key))
+        length > LARGE_RESULT_LENGTH && (operation.type !== "call" || !isGrouped(operation.key))
       ) {
         this.#unacknowledged.set(partition, call.sequence);
       }
@@ -413,7 +404,7 @@ export class StoreCaller {
 
   /** Ends the turn of an update that will not write. If this is lost, the reservation expires. */
   #unreserve({ partition, request, operation: { key } }: Call): void {
-    if (!hasFeature(this.#data, "keyReservations") || this.#isClosed) return;
+    if (this.#isClosed) return;
     this.#data.route(partition, { ...operation("unreserve", key), request }, {
       resolve() {},
       reject() {},
@@ -475,9 +466,7 @@ export class StoreCaller {
         call.openWrites > 0 && error.outcome === "not-done" ? this.#failureOf(call) : error,
       );
     }
-    if (hasFeature(this.#data, "keyReservations")) {
-      this.#probes.check(this.#calls.oldest, nowMs - timeoutMs / 2);
-    }
+    this.#probes.check(this.#calls.oldest, nowMs - timeoutMs / 2);
     for (const [call, dueMs] of [...this.#retries]) if (nowMs >= dueMs) this.#attempt(call);
     for (const [partition, sequence] of this.#unacknowledged) {
       if (

@@ -1,5 +1,3 @@
-import { hasFeature } from "../../coordination/core/features.ts";
-import { upgradePending } from "../../coordination/protocol.ts";
 import { captureContext } from "../../../kit/context.ts";
 import { assertKnown } from "../../../kit/pure/options.ts";
 import {
@@ -10,7 +8,6 @@ import {
   invalid,
   warnOfPattern,
   warnOfUnknown,
-  warnOnce,
 } from "./arguments.ts";
 import { DecodedValues } from "./decoded_values.ts";
 import { restoring } from "./failures.ts";
@@ -56,9 +53,6 @@ function encode(context: Caller, value: unknown, rule: SizeRule): string | null 
 
 function replacementOf(context: Caller, result: unknown, rule: SizeRule): Replacement {
   const { keepsValue, value, ttlMs } = contentOf(result);
-  if (ttlMs !== undefined && !hasFeature(context.data, "updateTtl")) {
-    throw upgradePending(context.state, "use withTtl()", "updateTtl");
-  }
   return { text: keepsValue ? undefined : encode(context, value, rule), ttlMs };
 }
 
@@ -100,8 +94,7 @@ export class StoreCalls {
     this.#defaultTtlMs = checkedTtlMs(ttlMs);
   }
 
-  /** @param method Given for a method that needs protocol 2. */
-  enter(options: unknown, known: readonly string[], method?: string): Caller {
+  enter(options: unknown, known: readonly string[]): Caller {
     const context = this.#host.running(known === WRITE_OPTIONS ? "write" : "read");
     if (context !== this.#engine) {
       this.stores = (this.#engine = context).connect(STORES);
@@ -109,23 +102,11 @@ export class StoreCalls {
       this.#decoded = context.components.get(DECODED_VALUES, () => new DecodedValues());
     }
     if (options !== NO_OPTIONS) warnOfUnknown(context, options, known);
-    if (method !== undefined && !hasFeature(context.data, "storeOperations")) {
-      throw upgradePending(context.state, `call ${method}()`, "storeOperations");
-    }
     return context;
   }
 
-  #ttlOf(context: Caller, ttlMs: number | undefined): number {
-    if (hasFeature(context.data, "expiry")) {
-      return ttlMs === undefined ? this.#defaultTtlMs : checkedTtlMs(ttlMs);
-    }
-    if (ttlMs !== undefined || this.#defaultTtlMs > 0) {
-      warnOnce(
-        context,
-        `ttlMs is ignored. ${upgradePending(context.state, "expire entries", "expiry").message}`,
-      );
-    }
-    return 0;
+  #ttlOf(ttlMs: number | undefined): number {
+    return ttlMs === undefined ? this.#defaultTtlMs : checkedTtlMs(ttlMs);
   }
 
   read(key: string, options: InternalReadOptions): Returned<ReadResult> {
@@ -182,7 +163,7 @@ export class StoreCalls {
     argument: number = 0,
   ): Promise<WriteResult<Type>> {
     try {
-      const context = this.enter(options, WRITE_OPTIONS, type === "set" ? undefined : type);
+      const context = this.enter(options, WRITE_OPTIONS);
       const isPaced = this.#host.isPaced === true && this.#isLocal;
       const settings = settingsOf(options, isPaced);
       checkKey(key);
@@ -193,7 +174,7 @@ export class StoreCalls {
         type,
         encode(context, value, this.#sizeRule),
         argument,
-        this.#ttlOf(context, options.ttlMs),
+        this.#ttlOf(options.ttlMs),
         settings,
       );
       return isPaced ? this.#host.waiting(written) : this.deliver(written, settings?.signal);
@@ -218,7 +199,7 @@ export class StoreCalls {
       this.namespace + key,
       (old) =>
         inCallerContext(() => replacementOf(context, change(decode<V>(old)), this.#sizeRule)),
-      this.#ttlOf(context, options.ttlMs),
+      this.#ttlOf(options.ttlMs),
       settings,
     );
     return decode<V>(await this.deliver(written, options.signal));
@@ -238,8 +219,8 @@ export class StoreCalls {
   }
 
   /** As {@link enter}, for the methods that visit every partition. */
-  enterScan(options: unknown, known: readonly string[], method?: string): void {
-    if (this.enter(options, known, method).state.restore !== undefined) {
+  enterScan(options: unknown, known: readonly string[]): void {
+    if (this.enter(options, known).state.restore !== undefined) {
       throw restoring("use a store");
     }
   }
@@ -250,8 +231,8 @@ export class StoreCalls {
     options: GetOrSetOptions,
   ): Promise<V> {
     if (typeof compute !== "function") invalid("'compute' must be a function", compute);
-    const context = this.enter(options, ["ttlMs", ...READ_OPTIONS], "getOrSet");
-    const ttlMs = this.#ttlOf(context, options.ttlMs);
+    const context = this.enter(options, ["ttlMs", ...READ_OPTIONS]);
+    const ttlMs = this.#ttlOf(options.ttlMs);
     const { text } = await this.read(key, options);
     if (text !== null) return this.decodeRead<V>(key, text)!;
     const loading = context.components.get(
@@ -275,7 +256,7 @@ export class StoreCalls {
       invalid(`${method}() takes options, as in { prefix }`, options);
     }
     assertKnown(`${method} a store`, options, PREFIX_OPTIONS);
-    this.enterScan(NO_OPTIONS, PREFIX_OPTIONS, method);
+    this.enterScan(NO_OPTIONS, PREFIX_OPTIONS);
     const { prefix = "" } = options;
     checkKey(prefix);
     warnOfPattern(this.#engine!, this.#name, prefix);

@@ -34,7 +34,6 @@ export class TestLeader {
       allowsPendingHit: () => true,
       usage: new Usage(),
       hasDiskFailed: false,
-      storesResults: true,
     };
     this.nowMs = nowMs;
     this.core = new Leader({ replica, assignment, limits: this.limits, leaseMs: 1_000 }, nowMs);

@@ -7,7 +7,7 @@ import { blankOf } from "../../../kit/pure/blank.ts";
 import { tuple } from "../../../kit/pure/tuple.ts";
 import { utf8Length } from "../../../kit/pure/utf8_length.ts";
 
-/** The largest encoded change. With its headers it fits the largest message that any release accepts. */
+/** The largest encoded change. With its headers it fits the largest message that a member accepts. */
 export const MAX_CHANGE_BYTES: number = 160 * 1024 * 1024 - 64 * 1024;
 
 /** In place of a value: the write changes only the expiry time. */

@@ -11,7 +11,7 @@ import type { Write } from "./change.ts";
 import { CLAIMS } from "./keys.ts";
 import type { LogTail } from "./log_tail.ts";
 
-/** In place of a token: the claim of protocol 2, which no fill requires. */
+/** In place of a token: a claim that protocol 2 has stored, which no fill requires. */
 export const NO_TOKEN = 0;
 /** In place of a token: asks for one. */
 export const NEW_TOKEN = -1;

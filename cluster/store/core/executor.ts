@@ -55,8 +55,6 @@ export interface Limits {
   /** Of an encoded change. @default {MAX_CHANGE_BYTES} */
   readonly maxChangeBytes?: number;
   readonly hasDiskFailed: boolean;
-  /** False at protocol level 1, whose changes have no `result`. */
-  readonly storesResults: boolean;
 }
 
 /** Refuses the writes that would not meet the policy of their store or queue. */
@@ -174,12 +172,7 @@ export class Executor<Caller> {
     const full = writes.length > 0 ? limits.refuseGrowth(writes[0]![0]) : undefined;
     if (full !== undefined && grows(this.#tail, writes)) return full;
     return limits.refuseChange(bytesOfChange(outcome), request) ??
-      this.#tail.append(
-        writes,
-        now.monotonicMs,
-        request,
-        limits.storesResults ? result : undefined,
-      );
+      this.#tail.append(writes, now.monotonicMs, request, result);
   }
 
   /** Serves a hit without a change, if nothing stands in its way. Otherwise it is an ordinary increment. */

@@ -24,11 +24,7 @@ export interface Assignment {
   readonly minInSync: number;
   /** Nothing is committed while a removed replica may still serve reads. */
   readonly isRevoking?: boolean;
-  /** Whether followers understand {@link Append.loadedEnd}, as they do from protocol level 3. */
-  readonly comparesLogs?: boolean;
-  /** Whether followers are sent the leader's timelines, as they are from protocol level 9 if a member has a disk. */
-  readonly comparesHistories?: boolean;
-  /** Without it, the leader begins no timeline. */
+  /** Without it, the leader begins no timeline and sends none: no member has had a disk. */
   readonly timelineSource?: TimelineSource | undefined;
 }
 
@@ -85,7 +81,7 @@ export interface SnapshotStart {
   readonly bytes: number;
   /** With a database: the last change up to `from` that it must have. */
   readonly persistedIndex?: number;
-  /** From protocol level 9: the leader's history, with which the receiver compares the replica that it empties. */
+  /** If it has a `timelineSource`: the leader's history, with which the receiver compares the replica that it empties. */
   readonly timelines?: readonly Timeline[];
   /** With `timelines`: the last change up to `from` that has writes. */
   readonly lastWrite?: Mark;

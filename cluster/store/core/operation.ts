@@ -41,13 +41,13 @@ export const OPERATIONS = [
   "query",
   /** A `get` that is logged like a write, so that a retry does not see the writes pipelined behind it. */
   "read",
-  /** A `set` that requires the key to exist, from protocol 3 on. */
+  /** A `set` that requires the key to exist. */
   "replace",
-  /** Adds `argument` to the window that `text` names, from protocol 5 on. */
+  /** Adds `argument` to the window that `text` names. */
   "count",
-  /** Reads the keys that begin with `key` in the partitions that `text` names, from protocol 6 on. `argument` is 0 or {@link FOR_CLEAR}. */
+  /** Reads the keys that begin with `key` in the partitions that `text` names. `argument` is 0 or {@link FOR_CLEAR}. */
   "survey",
-  /** A `swap` that also replaces the TTL of an existing key, from protocol 8 on. */
+  /** A `swap` that also replaces the TTL of an existing key. */
   "swapWithTtl",
 ] as const;
 
@@ -60,7 +60,7 @@ export const FOR_CLEAR = 1;
 /** Makes a `get` wait for its key's uncommitted changes. */
 export const AWAIT_COMMIT = 1;
 
-/** The place of an attempt among its member's writes to a partition, from protocol 3 on. */
+/** The place of an attempt among its member's writes to a partition. */
 export class OrderStamp {
   static readonly blank: object = /* @__PURE__ */ blankOf(this);
   readonly client: string;
@@ -96,9 +96,9 @@ export class Operation {
   request: RequestId | undefined;
   /** The client sets it before each attempt of an ordered write. */
   stamp: OrderStamp | undefined;
-  /** Whether this write has not been sent before. The client sets it from protocol 6 on. */
+  /** Whether this write has not been sent before. */
   isFirstAttempt: boolean = false;
-  /** The leader must have a policy of this store or queue that was declared at this version or later. Needs protocol 8. */
+  /** The leader must have a policy of this store or queue that was declared at this version or later. */
   policyVersion: number = 0;
 
   constructor(
@@ -130,7 +130,7 @@ export function isSwap(type: Operation["type"]): boolean {
 
 /**
  * Whether it is a rate limiter's increment, with the limit in `text`. If it is leader-only, the leader
- * may count it in memory. Earlier releases ignore the limit and log it, so it needs no protocol level.
+ * may count it in memory.
  */
 export function isHit({ type, text }: Operation): boolean {
   return type === "increment" && text !== null;

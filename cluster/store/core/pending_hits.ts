@@ -2,7 +2,7 @@
  * The hits of rate limiters that a leader has acknowledged and not yet logged.
  *
  * A flush turns them into ordinary changes: one write for each key, and a deduplication record for
- * each hit that its client may still retry. So followers of any release can take over.
+ * each hit that its client may still retry. So any follower can take over.
  *
  * @module
  */

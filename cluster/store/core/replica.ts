@@ -64,7 +64,7 @@ export class Replica {
   followers: Followers | undefined;
   /** Receives every transition, with persistence. */
   persist: ((record: ReplicaRecord) => void) | undefined;
-  /** With persistence: performs the truncation from a position on. `fork` is unknown below protocol level 9. */
+  /** With persistence: performs the truncation from a position on. `fork` is unknown if the leader has sent no timelines. */
   guardTruncation:
     | ((position: number, fork: Fork | undefined, truncate: () => void) => void)
     | undefined;

@@ -102,6 +102,10 @@ export class Replicator {
     return timelineSource && nextTimeline(this.#replica, epoch, timelineSource);
   }
 
+  get #sendsTimelines(): boolean {
+    return this.assignment.timelineSource !== undefined;
+  }
+
   update(assignment: Assignment): void {
     assert(assignment.epoch === this.#followers.epoch, "a replicator serves one epoch");
     assert(assignment.inSync.includes(assignment.leader), "the leader is in sync");
@@ -152,7 +156,7 @@ export class Replicator {
     const madeProgress = response?.type === "ack" &&
       (append.changes.length === 0 || follower.sentIndex !== sentIndex);
     const canSendHistory = response?.type === "needsHistory" && append.timelines === undefined &&
-      this.assignment.comparesHistories === true;
+      this.#sendsTimelines;
     follower.settle(madeProgress || canSendHistory);
     if (madeProgress) this.#pace(follower, append, response, nowMs);
   }
@@ -210,9 +214,9 @@ export class Replicator {
         : log.after(from, MAX_APPEND_BYTES),
       log.commitIndex,
     );
-    const isCompared = loadedEnd !== undefined && inSync && this.assignment.comparesLogs;
+    const isCompared = loadedEnd !== undefined && inSync;
     const request = isCompared ? { ...append, loadedEnd } : append;
-    const sendsHistory = !follower.hasHistory && this.assignment.comparesHistories;
+    const sendsHistory = !follower.hasHistory && this.#sendsTimelines;
     this.#emit(sendsHistory ? { ...request, timelines: this.#offeredTimelines() } : request);
   }
 
@@ -362,7 +366,7 @@ export class Replicator {
       timeMs,
       bytes,
       ...(this.#replica.database && { persistedIndex: this.#replica.persistedIndex }),
-      ...(this.assignment.comparesHistories && { timelines, lastWrite }),
+      ...(this.#sendsTimelines && { timelines, lastWrite }),
     });
   }
 

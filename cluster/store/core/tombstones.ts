@@ -1,7 +1,7 @@
 /**
  * A tombstone deletes all entries of a group with one write. It hides those whose position is lower
  * than its own, and the leader deletes them later. Logs, snapshots and the database keep positions,
- * so every copy hides the same entries. From protocol level 9.
+ * so every copy hides the same entries.
  *
  * @module
  */

@@ -6,7 +6,6 @@
  */
 import { abortable } from "@std/async";
 import type { Command } from "../../coordination/core/commands.ts";
-import { hasFeature } from "../../coordination/core/features.ts";
 import type { PartitionStorage } from "../../coordination/core/persistence/partition_storage.ts";
 import { isPersistedStore, nameOf, type State } from "../../coordination/core/state.ts";
 import { DATABASE_PROBLEM } from "../../coordination/peer_monitor.ts";
@@ -38,7 +37,6 @@ export class Database implements DatabaseAccess {
   readonly pendingPolicies: Map<string, number> = new Map();
   policy: PersistencePolicy = new PersistencePolicy(0, []);
   lineage: string = "";
-  movesHeads: boolean = false;
   readonly #closed = new AbortController();
   /** The epoch of each partition that this member has given up for a load. */
   readonly #reloading = new Map<number, number>();
@@ -86,7 +84,6 @@ export class Database implements DatabaseAccess {
   update(state: State): void {
     const { persistence, stores = [], partitions } = state;
     this.lineage = lineageOf(state.cluster);
-    this.movesHeads = hasFeature(state, "movedHeads");
     if (persistence === undefined) return;
     if (persistence !== this.policy.version) {
       const excluded = stores.flatMap((one) =>

@@ -11,18 +11,16 @@ import {
 } from "../../coordination/postgres/data_statements.ts";
 import { runTransaction } from "../../coordination/postgres/pipeline.ts";
 
-const KINDS = ["0.7.0", "in place", "moving"];
+const KINDS = ["0.7.0", "moving"];
 
 /** A leader of partition 0. Its write number N adds the row N, and has the header N. */
 class Leader {
   #sql;
-  #mayMove;
   #prepared = new Map();
 
   constructor(client, table, kind) {
     this.client = client;
     this.#sql = new (kind === "0.7.0" ? ReleasedStatements : DataStatements)(table, "c", "x");
-    this.#mayMove = kind === "moving";
   }
 
   async run(statements) {
@@ -32,7 +30,7 @@ class Leader {
 
   async fence(epoch, revision = 1) {
     const [head] = await this.run(
-      this.#sql.fence([{ partition: 0, epoch, revision }], this.#mayMove),
+      this.#sql.fence([{ partition: 0, epoch, revision }]),
     );
     [this.epoch, this.revision] = [epoch, Number(head.revision)];
     this.count = Number(head.value) || 0;
@@ -113,14 +111,14 @@ describe("the heads in a real PostgreSQL", needsPostgres(), () => {
           await a.writeMany(before);
           const [, isWritten] = await one.overlap(b, () => b.fence(2), a, () => a.write());
           assertEquals([isWritten, await one.rows()], [false, before]);
-          const { value } = await (await one.leader("in place")).fence(3);
+          const { value } = await (await one.leader("moving")).fence(3);
           assertEquals(Number(value), before);
         });
       }
     }
   }
 
-  for (const [kind, before] of [["in place", 1], ["moving", 1], ["moving", 15]]) {
+  for (const [kind, before] of [["0.7.0", 1], ["moving", 1], ["moving", 15]]) {
     test(`in one epoch, only a later fence or write voids a write (${kind}, after ${before})`, async () => {
       using one = await open();
       const [a, b] = [await one.leader(kind), await one.leader("moving")];
@@ -144,7 +142,7 @@ describe("the heads in a real PostgreSQL", needsPostgres(), () => {
     assert(await a.write());
   });
 
-  for (const kinds of [["0.7.0", "in place", "0.7.0"], ["moving", "in place", "moving"]]) {
+  for (const kinds of [["moving", "moving", "moving"]]) {
     test(`racing leaders continue each other's writes, and lose none (${kinds})`, async () => {
       using one = await open();
       const acknowledged = new Map();

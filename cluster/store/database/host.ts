@@ -19,8 +19,6 @@ export interface DatabaseAccess {
   readonly storage: PartitionStorage;
   readonly policy: PersistencePolicy;
   readonly lineage: string;
-  /** Whether the cluster has the feature `movedHeads`. */
-  readonly movesHeads: boolean;
   /** Aborts when the member closes. */
   readonly signal: AbortSignal;
   /** A revision above all that this process has used. */

@@ -51,7 +51,7 @@ export class DatabaseLoader {
     }
     const loads: Load[] = [];
     const maxRows = this.loadedRows + GROUP_ROWS;
-    const heads = await storage.fence(lineage, fences, this.#access.movesHeads);
+    const heads = await storage.fence(lineage, fences);
     await this.#reportLosses(heads);
     for (const head of heads) {
       if (this.#isUnreportedLoss(head)) continue;

@@ -63,7 +63,6 @@ describe("postgres({ persist })", () => {
       advertiseAddr: ":1",
       coordination: postgres({ pool, persist: true }),
     };
-    assertThrows(() => new Cluster({ ...options, maxProtocol: 2 }), Error, "'maxProtocol'");
     const cluster = new Cluster(options);
     assertEquals(cluster.config.minReplicas, 1);
     assertThrows(() => cluster.store("a", { persist: 1 }), TypeError, "'persist'");
@@ -141,9 +140,8 @@ describe("persistence in a real PostgreSQL", needsPostgres(), () => {
           epoch: copyOf(partition).epoch + pick([-1, 0, 1]),
           revision: revision - pick([0, 5]),
         }));
-        const mayMove = revision > 30 && random() < 0.7;
         assertEquals(
-          sorted(await storage.fence("x", fences, mayMove)),
+          sorted(await storage.fence("x", fences)),
           sorted(model.fence(fences)),
         );
       } else if (draw < 0.3) {
@@ -279,18 +277,21 @@ describe("persistence in a real PostgreSQL", needsPostgres(), () => {
     ], [0, 0, 0]);
   });
 
-  it("heads move once no member is of an earlier release, also those of running leaders", async ({ join, sql }) => {
+  it("heads that an earlier release has left in place are loaded, and move", async ({ join, sql }) => {
     const inPlace = async () =>
       (await sql("SELECT FROM DATA WHERE key > '' AND revision > 0")).length;
-    const all = [await join("old", { maxProtocol: 7 }), await join("a")];
-    await fill(all[1].store("s"), 40);
-    await settled(all);
+    const old = await join("old");
+    await fill(old.store("s"), 40);
+    await old.close();
+    await sql(`UPDATE DATA AS head SET (value, revision) = (SELECT value, revision FROM DATA
+      WHERE id > head.id || '.' AND id < head.id || '/' ORDER BY id DESC LIMIT 1)
+      WHERE key > '' AND epoch > 0`);
+    await sql("DELETE FROM DATA WHERE epoch > 0 AND key IS NULL");
     assertEquals(await inPlace(), 4);
-    await all[0].close();
-    const upgraded = await join("old");
+    const upgraded = await join("upgraded");
     await eventually(async () => assertEquals(await inPlace(), 0));
     await fill(upgraded.store("t"), 40);
-    await Promise.all([upgraded.close(), all[1].close()]);
+    await upgraded.close();
     const next = await join("next");
     assertEquals([await size(next.store("s")), await size(next.store("t"))], [40, 40]);
   });

@@ -27,7 +27,6 @@ export class DatabaseWriter {
   #copying: DatabaseReplica | undefined;
   #verifiedMs = -Infinity;
   #connections = 0;
-  #movesHeads = false;
 
   constructor(access: DatabaseAccess) {
     this.#access = access;
@@ -94,15 +93,7 @@ export class DatabaseWriter {
   }
 
   async #round(): Promise<void> {
-    const { host: { context: { clock, local }, epochOf }, storage, movesHeads } = this.#access;
-    // Only a fence moves a head, so a leader from before an upgrade fences again.
-    if (movesHeads !== this.#movesHeads) {
-      this.#movesHeads = movesHeads;
-      for (const one of this.replicas.values()) {
-        one.invalidate();
-        this.#due.add(one);
-      }
-    }
+    const { host: { context: { clock, local }, epochOf }, storage } = this.#access;
     const unfenced: DatabaseReplica[] = [];
     for (const one of this.#due) {
       // Without the lease, a deposed leader could take back a head that has gone back in time.
@@ -121,10 +112,10 @@ export class DatabaseWriter {
   }
 
   async #fence(all: readonly DatabaseReplica[]): Promise<void> {
-    const { storage, lineage, movesHeads } = this.#access;
+    const { storage, lineage } = this.#access;
     const revision = this.#access.nextRevision();
     const fences = all.map(({ partition, epoch }) => ({ partition, epoch, revision }));
-    for (const head of await storage.fence(lineage, fences, movesHeads)) {
+    for (const head of await storage.fence(lineage, fences)) {
       const one = all.find(({ partition }) => partition === head.partition)!;
       if (this.#leaderOf(one) === undefined) continue;
       one.fenced(head);

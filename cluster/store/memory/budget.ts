@@ -1,4 +1,3 @@
-import { hasFeature } from "../../coordination/core/features.ts";
 import type { MemoryReport } from "../../coordination/core/replicas/partition_sizes.ts";
 import { burdenedMembers, limitedZones } from "../../coordination/core/replicas/zone_shares.ts";
 import { type MemberId, nameOf, type State } from "../../coordination/core/state.ts";
@@ -30,8 +29,6 @@ import { Relief, sizesOf } from "./zones.ts";
 const MIB = 1024 * 1024;
 /** Stands for all data in a {@link Pressure}. */
 export const ALL_DATA = "";
-/** At protocol level 1 only objects and jobs have a limit by default. */
-const LEVEL_1_MAX_BYTES = 1024 * MIB;
 const NO_PRESSURE: Pressure = { full: [], throttled: [] };
 const IS_CONSUMER_PRESSURE = /* @__PURE__ */ record({
   share: number,
@@ -48,7 +45,6 @@ export class MemoryBudget {
   readonly pressures: Map<MemberId, Pressure & { readonly untilMs: number }> = new Map();
   /** Limits all stores with eviction together. Only the default budget has it. */
   maxCacheBytes: number = Infinity;
-  level: number = 1;
   /** The listener of a managed consumer's namespace is called for each report with its pressure, so at least once in each heartbeat. */
   readonly pressureListeners: Map<string, () => void> = new Map();
   /** Called when this member's pressure has changed, before the write that caused it is acknowledged. */
@@ -123,10 +119,9 @@ export class MemoryBudget {
     return [...reasons, ...limitedZones(state).map(limitedZoneReason)];
   }
 
-  update({ stores }: State, level: number): void {
-    this.level = level;
+  update({ stores }: State): void {
     this.#forgetReportsOfFormerSession();
-    if (hasFeature(this, "memoryBudget") && this.replicas.all.size > 0) this.#applyDefault();
+    if (this.replicas.all.size > 0) this.#applyDefault();
     if (stores === this.#policies) return;
     this.#policies = stores;
     const policies = stores ?? [];
@@ -142,15 +137,12 @@ export class MemoryBudget {
   measure(): void {
     this.#fitPrefixIndexes();
     const { usage, maxBytes } = this.replicas;
-    const fullBytes = !hasFeature(this, "memoryBudget")
-      ? this.#configuredBytes ?? LEVEL_1_MAX_BYTES
-      : maxBytes;
     const managed = managedPressuresOf(usage, maxBytes);
-    const isRelaxed = managed === undefined && usage.dataBytes < fullBytes;
+    const isRelaxed = managed === undefined && usage.dataBytes < maxBytes;
     if (this.#own === NO_PRESSURE && isRelaxed && this.storeLimits.size === 0) return;
     const full: string[] = [], throttled: string[] = [];
     // Only a restore writes while it runs, and it may load as much as a repair.
-    const isFull = usage.pinnedBytes >= fullBytes &&
+    const isFull = usage.pinnedBytes >= maxBytes &&
       (this.#context.state.restore === undefined || !this.#fitsRepair(usage.pinnedBytes));
     const throttledBytes = Math.max(maxBytes, usage.pinnedBytes) * THRESHOLDS.throttle + MIB;
     if (isFull) full.push(ALL_DATA);
@@ -161,9 +153,7 @@ export class MemoryBudget {
       if (!usage.isEvictable(namespace)) full.push(namespace);
       else if (bytes > limit * THRESHOLDS.throttle + MIB) throttled.push(namespace);
     }
-    const large = full[0] === ALL_DATA && hasFeature(this, "memoryReserve")
-      ? largeConsumers(usage, maxBytes)
-      : undefined;
+    const large = full[0] === ALL_DATA ? largeConsumers(usage, maxBytes) : undefined;
     const expectsRelief = this.#expectsRelief(full.length > 0) || undefined;
     const pressure = full.length + throttled.length === 0 && managed === undefined
       ? NO_PRESSURE
@@ -197,9 +187,8 @@ export class MemoryBudget {
     }
   }
 
-  /** Whether a snapshot may be received. A rolling upgrade keeps everything. */
+  /** Whether a snapshot may be received. */
   admitSnapshot(partition: number, bytes: number, isRepair: boolean): boolean {
-    if (!hasFeature(this, "memoryBudget")) return true;
     this.#applyDefault();
     const { replicas } = this;
     this.#incomingBytes.delete(partition);
@@ -273,7 +262,6 @@ export class MemoryBudget {
   #report(): void {
     const { state, rpc, local: { member } } = this.#context;
     this.record(member, this.#own);
-    if (!hasFeature(this, "memoryBudget")) return;
     for (const { id, addr, session } of state.members) {
       if (id !== member && session !== undefined) {
         rpc.notify(addr, REPORT_PRESSURE, { ...this.#own, member });

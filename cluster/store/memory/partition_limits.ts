@@ -1,4 +1,3 @@
-import { hasFeature } from "../../coordination/core/features.ts";
 import type { PartitionRecord } from "../../coordination/core/state.ts";
 import { MAX_CHANGE_BYTES, type RequestId } from "../core/change.ts";
 import { managedConsumerOf, NAMESPACE_RULES } from "../core/consumers.ts";
@@ -46,10 +45,6 @@ export class PartitionLimits implements Limits {
     return this.#budget.replicas.hasDiskFailed;
   }
 
-  get storesResults(): boolean {
-    return hasFeature(this.#budget, "storedResults");
-  }
-
   /** Of the members with an in-sync replica that are under pressure. */
   get reports(): readonly Pressure[] {
     const { pressures } = this.#budget;
@@ -93,14 +88,11 @@ export class PartitionLimits implements Limits {
   }
 
   refuseGrowth(key: string): Refused | undefined {
-    const { pressures, own, replicas: { usage, maxBytes } } = this.#budget;
+    const { pressures, own, replicas: { usage } } = this.#budget;
     if (pressures.size === 0) return undefined;
     const namespace = namespaceOf(key);
     const { admissionKey, isByQueue = false } = NAMESPACE_RULES.get(namespace) ?? {};
     if (admissionKey && (key !== admissionKey || usage.bytesOf(namespace) < RESERVE_BYTES)) return;
-    if (!hasFeature(this.#budget, "memoryBudget") && maxBytes === Infinity && !isGrouped(key)) {
-      return undefined;
-    }
     const refuses = ({ full, large }: Pressure) =>
       full.includes(namespace) || (full.includes(ALL_DATA) && !fitsReserve(key, large));
     const throttles = ({ throttled }: Pressure) =>

@@ -4,7 +4,6 @@
  *
  * @module
  */
-import { hasFeature } from "../../coordination/core/features.ts";
 import { MAX_QUOTAS, type MemoryReport } from "../../coordination/core/replicas/partition_sizes.ts";
 import { burdenedMembers, replicaCountOf } from "../../coordination/core/replicas/zone_shares.ts";
 import { type MemberId, nameOf, type State } from "../../coordination/core/state.ts";
@@ -79,7 +78,7 @@ export class Relief {
 /** The number of replicas that the lowest limit of its zone would take off a member. */
 function excessOf(state: State, name: string): number {
   const own = burdenedMembers(state).find((member) => member.name === name);
-  return own !== undefined && exceeds(own.spread, own.relaxed) && hasFeature(state, "zoneLimits")
+  return own !== undefined && exceeds(own.spread, own.relaxed)
     ? replicaCountOf(state, name) - Math.ceil(own.relaxed)
     : 0;
 }

@@ -71,11 +71,9 @@ describe("a zone's lone member", () => {
     assert(isExpectedAt(20_000));
   });
 
-  for (const cause of ["two zones", "a pause", "protocol 6"]) {
+  for (const cause of ["two zones", "a pause"]) {
     it(`refuses writes with ${cause}, and health names its zone`, async () => {
-      const { first } = await zoned(cause === "two zones" ? "a1 a2 a3 c1" : "a1 a2 b1 c1", {
-        ...(cause === "protocol 6" && { maxProtocol: 6 }),
-      });
+      const { first } = await zoned(cause === "two zones" ? "a1 a2 a3 c1" : "a1 a2 b1 c1");
       if (cause === "a pause") await first.pauseRebalancing(60_000);
       await assertRefused(write(first.store("s"), 115), "full");
       assertMatch(

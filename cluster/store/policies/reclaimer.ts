@@ -7,7 +7,6 @@ import { abortable } from "@std/async";
 import { pause } from "../../../kit/scheduling/clock_waits.ts";
 import type { ComponentKey } from "../../coordination/components.ts";
 import type { ConfigureQueue, ConfigureStore } from "../../coordination/core/commands.ts";
-import { hasFeature } from "../../coordination/core/features.ts";
 import { MAX_POLICIES, whyKept } from "../../coordination/core/reducer/policies.ts";
 import { configuredQueue } from "../../coordination/core/reducer/queues.ts";
 import { configured } from "../../coordination/core/reducer/stores.ts";
@@ -57,7 +56,7 @@ export class Reclaimer {
   ): Promise<number | undefined> {
     const context = this.#context;
     for (;;) {
-      const isNew = hasFeature(context.state, "reclaimedPolicies") && this.#addsRecord(command);
+      const isNew = this.#addsRecord(command);
       if (isNew && this.#records.length + this.#adding.size >= MAX_POLICIES) {
         const round = this.#round ??= this.#makeRoom().finally(() => this.#round = undefined);
         if (await (signal ? abortable(round, signal) : round)) continue;
@@ -73,7 +72,7 @@ export class Reclaimer {
       if (outcome.done) return outcome.number;
       // Another member has taken the room. Only the refusal of such a declaration is not final.
       const mayRepeat = command.declaredVersion !== undefined && outcome.reason === "tooLarge";
-      if (!mayRepeat || !hasFeature(context.state, "reclaimedPolicies")) return undefined;
+      if (!mayRepeat) return undefined;
       await context.propose({ type: "advance", past: 0 }, signal); // makes this member's state current
     }
   }

@@ -45,7 +45,6 @@ export function serveSurveys(context: StoreContext): void {
   context.rpc.respond(SURVEY, (request) => report(context, request));
 }
 
-/** Needs protocol level 8. */
 export async function survey(
   context: StoreContext,
   kind: PolicyKind,

@@ -3,7 +3,6 @@
  *
  * @module
  */
-import { hasFeature } from "../../coordination/core/features.ts";
 import { generationTag } from "../../coordination/core/generation.ts";
 import {
   isLinkBroken,
@@ -15,7 +14,7 @@ import {
 } from "../../coordination/core/state.ts";
 import type { Clock } from "../../../kit/clock.ts";
 import type { Assignment, ReplicaId } from "../core/messages.ts";
-import type { Timeline } from "../core/timelines.ts";
+import type { Timeline, TimelineSource } from "../core/timelines.ts";
 
 export function replicaId({ member, addedVersion }: ReplicaRecord): ReplicaId {
   return `${member}#${addedVersion}`;
@@ -55,7 +54,7 @@ export class Assignments {
 
   /** Whether a request's tag shows that its epochs and versions are comparable to those of the state. */
   isOwnGeneration(tag: number | undefined): boolean {
-    return tag === undefined ? !hasFeature(this.state, "generationTags") : tag === this.generation;
+    return tag === this.generation;
   }
 
   member(id: MemberId): MemberRecord | undefined {
@@ -85,20 +84,14 @@ export class Assignments {
   }
 
   /**
-   * What the leader of a partition does about its history. Only a disk can go back in time, so a
-   * cluster that has never had one records none.
+   * What the leader of a partition needs to record its history. Only a disk can go back in time, so
+   * a cluster that has never had one records none.
    */
-  historyOf(
-    partition: number,
-    timelines: readonly Timeline[],
-  ): Pick<Assignment, "comparesHistories" | "timelineSource"> {
-    const { state } = this;
-    const isEnabled = hasFeature(state, "timelines");
-    if (timelines.length === 0 && !(isEnabled && this.#hasDisks)) return {};
-    const { recoveryVersion = 0, lossVersion = 0 } = state.partitions[partition]!;
-    const forkVersion = Math.max(recoveryVersion, lossVersion);
+  timelineSourceOf(partition: number, timelines: readonly Timeline[]): TimelineSource | undefined {
+    if (timelines.length === 0 && !this.#hasDisks) return undefined;
+    const { recoveryVersion = 0, lossVersion = 0 } = this.state.partitions[partition]!;
     const { processId } = this.leaderOf(partition)!.session!;
-    return { comparesHistories: isEnabled, timelineSource: { processId, forkVersion } };
+    return { processId, forkVersion: Math.max(recoveryVersion, lossVersion) };
   }
 
   has(partition: number, version: number): boolean {

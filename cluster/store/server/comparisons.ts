@@ -4,7 +4,6 @@
  *
  * @module
  */
-import { hasFeature } from "../../coordination/core/features.ts";
 import { isLinkBroken, type MemberRecord } from "../../coordination/core/state.ts";
 import type { MemberContext } from "../../coordination/member_context.ts";
 import { listed } from "../../../kit/pure/words.ts";
@@ -41,9 +40,8 @@ export class Comparisons {
   /** Cause and remedy, if no other in-sync replica of an uncompared one can respond. */
   get problem(): string | undefined {
     const own = this.#assignments.member(this.#context.local.member);
-    const needsDisk = !hasFeature(this.#assignments.state, "readComparison");
     const isUnavailable = (peer: MemberRecord) =>
-      peer.session === undefined || (needsDisk && peer.disk === "fails") || isLinkBroken(own, peer);
+      peer.session === undefined || isLinkBroken(own, peer);
     const blocked = this.#peersByPartition().filter((peers) => peers.every(isUnavailable));
     if (own === undefined || blocked.length === 0) return undefined;
     const names = [...new Set(blocked.flat().map(({ name }) => `"${name}"`))].sort();

@@ -4,13 +4,11 @@
  *
  * @module
  */
-import { peersV1 } from "../compat/peers.ts";
 import {
   LOWEST_EPOCH,
   type ReplicaQuery,
   type ReplicaReport,
 } from "../../coordination/controller/replica_query.ts";
-import { hasFeature, levelFor } from "../../coordination/core/features.ts";
 import type { State } from "../../coordination/core/state.ts";
 import type { MemberContext } from "../../coordination/member_context.ts";
 import { levelOf } from "../../coordination/protocol.ts";
@@ -18,7 +16,7 @@ import { type Callback, NoResponseError } from "../../../transport/rpc/method.ts
 import type { Operation, Result } from "../core/operation.ts";
 import type { Replica } from "../core/replica.ts";
 import { WriteDelay } from "../core/write_delay.ts";
-import { ALL_DATA, MemoryBudget } from "../memory/budget.ts";
+import { MemoryBudget } from "../memory/budget.ts";
 import { Evictor } from "../memory/evictor.ts";
 import type { PartitionData } from "../partition_data.ts";
 import { PolicyGate } from "../policies/gate.ts";
@@ -26,7 +24,7 @@ import { StoreStats } from "../stats.ts";
 import type { Transfer } from "../transfer.ts";
 import { REPORT_PRESSURE, SESSION, WALL_TIME } from "../wire/methods.ts";
 import { type Peers, peersOf } from "../wire/peers.ts";
-import { Assignments, parseReplicaId } from "./assignments.ts";
+import { Assignments } from "./assignments.ts";
 import { Comparisons } from "./comparisons.ts";
 import { ExpiryClock } from "./expiry_clock.ts";
 import { Follower, type FollowerOptions } from "./follower.ts";
@@ -80,8 +78,7 @@ export class DataPlane implements LeadersHost, RouterHost {
   readonly writeDelay: WriteDelay = new WriteDelay();
   readonly database: Database | undefined;
   readonly epochOf: LeaderHost["epochOf"];
-  /** The protocol level. A peer's message may prove level 2 before this member has applied that commit. */
-  level: number = 1;
+  readonly peers: Peers;
   isBusy: boolean = false;
   /** By namespace. Each is called when {@link leaderOf} has changed, or a request needs its procedure. */
   readonly procedureLoaders: Map<string, (partition: number, isCalled: boolean) => void> =
@@ -92,8 +89,6 @@ export class DataPlane implements LeadersHost, RouterHost {
   readonly #comparisons: Comparisons;
   readonly #inheritedEpochs: InheritedEpochs;
   readonly #sweeper: Sweeper;
-  readonly #peers: Peers;
-  readonly #peersV1: ReturnType<typeof peersV1>;
   readonly #checkHealth: () => void;
   #firstSession = 0;
   #commitSum = 0;
@@ -116,11 +111,7 @@ export class DataPlane implements LeadersHost, RouterHost {
     this.revocations = new Revocations(context, (partition) => leaders.get(partition)?.reassign());
     this.batches = new WriteBatches(context, leaders);
     this.rounds = new ReplicationRounds({ clock, defer, leaders });
-    this.transferLinks = new TransferLinks(
-      clock,
-      (addr) =>
-        !hasFeature(context.state, "binaryRpc") ? undefined : rpc.request(addr, WALL_TIME, null),
-    );
+    this.transferLinks = new TransferLinks(clock, (addr) => rpc.request(addr, WALL_TIME, null));
     this.transferShare = new TransferShare(clock, local.leaseMs);
     this.epochOf = options.epochOf;
     this.#checkHealth = options.checkHealth;
@@ -156,21 +147,12 @@ export class DataPlane implements LeadersHost, RouterHost {
       if (this.#cancelHeartbeat === undefined && !this.#isClosed) this.#scheduleHeartbeat();
     });
     rpc.respond(SESSION, () => local.session);
-    this.#peers = peersOf(rpc, handlers, () => this.#raiseLevel(levelFor("binaryRpc")));
-    this.#peersV1 = peersV1({
-      transport: context.protocols.transport("store"),
-      clock,
-      defer,
-      faults: context,
-      timeoutMs: local.timing.requestMs,
-      handlers,
-      isFull: () => budget.own.full.includes(ALL_DATA),
-      onFull: (id) => budget.record(parseReplicaId(id).member, { full: [ALL_DATA], throttled: [] }),
-    });
+    this.peers = peersOf(rpc, handlers);
   }
 
-  get peers(): Peers {
-    return hasFeature(this, "binaryRpc") ? this.#peers : this.#peersV1;
+  /** The cluster's protocol level. */
+  get level(): number {
+    return levelOf(this.assignments.state);
   }
 
   /** {@link ExpiryClock.skewMs}, in whole milliseconds. */
@@ -264,13 +246,12 @@ export class DataPlane implements LeadersHost, RouterHost {
     this.policies.update(state);
     this.#firstSession ||= this.context.local.session;
     this.expiryClock.update(state);
-    this.#raiseLevel(levelOf(state));
     this.database?.update(state);
     this.#comparisons.observeLease();
     for (let partition = 0; partition < state.partitions.length; partition++) {
       const record = state.partitions[partition]!;
       const hasChanged = record !== previous.partitions[partition] ||
-        state.members !== previous.members || state.level !== previous.level;
+        state.members !== previous.members;
       if (!hasChanged && state !== previous) continue;
       if (
         record.storeGeneration === undefined && !this.replicas.get(partition) &&
@@ -284,7 +265,7 @@ export class DataPlane implements LeadersHost, RouterHost {
     this.#inheritedEpochs.update(state);
     this.localReads.update(state);
     this.revocations.update(state);
-    this.budget.update(state, this.level);
+    this.budget.update(state);
     this.dataChanged();
     this.assignments.resume(false);
   }
@@ -338,16 +319,7 @@ export class DataPlane implements LeadersHost, RouterHost {
     this.#leaders.close();
     this.#cancelHeartbeat?.();
     this.assignments.resume(true);
-    for (const part of [this.#sweeper, this.expiryClock, this.transferShare, this.#peersV1]) {
-      part.close();
-    }
-  }
-
-  #raiseLevel(level: number): void {
-    if (level <= this.level || this.assignments.state.cluster === "") return;
-    this.level = level;
-    this.replicas.journal?.upgrade();
-    this.budget.update(this.assignments.state, level);
+    for (const part of [this.#sweeper, this.expiryClock, this.transferShare]) part.close();
   }
 
   readonly #measure = (): void => {

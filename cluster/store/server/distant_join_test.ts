@@ -33,20 +33,9 @@ function slowLinks(clock: Clock, applies: (conn: SimConn) => boolean): Disposabl
 }
 
 describe("a member that joins over a link with 40 ms of delay", () => {
-  for (
-    const [partitions, distant, maxProtocol] of [[64, "all members"], [32, "all members", 3], [
-      64,
-      "it alone",
-    ], [
-      4,
-      "all members",
-    ]]
-  ) {
+  for (const [partitions, distant] of [[64, "all members"], [64, "it alone"], [4, "all members"]]) {
     it(`uses half of the bandwidth, with ${partitions} partitions and ${distant} distant`, async () => {
-      const { world, members, join } = await clusterOf("abc", {
-        partitions,
-        ...maxProtocol && { maxProtocol },
-      });
+      const { world, members, join } = await clusterOf("abc", { partitions });
       const [a] = members;
       const store = a.store("s");
       await Promise.all(range(COUNT).map((i) => store.set(`${i}`, VALUE)));

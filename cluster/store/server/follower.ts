@@ -3,7 +3,6 @@ import {
   type ReplicaQuery,
   type ReplicaReport,
 } from "../../coordination/controller/replica_query.ts";
-import { hasFeature } from "../../coordination/core/features.ts";
 import {
   type MemberId,
   nameOf,
@@ -91,7 +90,7 @@ export class Follower {
     const lacksHistory = request.epoch !== replica.comparedEpoch &&
       request.epoch >= replica.epoch &&
       request.timelines === undefined;
-    if (lacksHistory && this.#comparesHistories) return { type: "needsHistory" };
+    if (lacksHistory && replicas.journal !== undefined) return { type: "needsHistory" };
     const response = replica.step(request);
     if (response.type === "diverged") local.hasDiverged = true;
     replicas.trimLog(local);
@@ -160,7 +159,7 @@ export class Follower {
       return local.replica.step(start);
     }
     if (local?.id !== start.to && !isAssigned) return this.#missing(partition);
-    // The leader has yet to begin a timeline, since the level has just risen or this member got its disk.
+    // The leader has yet to begin a timeline, since this member has just got its disk.
     if (!start.timelines?.length && this.#needsHistory(partition)) return undefined;
     if (!budget.admitSnapshot(partition, start.bytes, this.#isRepair(partition))) return undefined;
     if (local?.id !== start.to) {
@@ -216,15 +215,10 @@ export class Follower {
     return (local) => judgeReplica(state, partition, local, start, history);
   }
 
-  get #comparesHistories(): boolean {
-    const { replicas, assignments } = this.#options;
-    return replicas.journal !== undefined && hasFeature(assignments.state, "timelines");
-  }
-
   /** Whether only its leader's history can prove that a partition's replica may be deleted. */
   #needsHistory(partition: number): boolean {
     const { replicas, assignments: { state } } = this.#options;
-    return this.#comparesHistories && replicas.needsProof(partition) &&
+    return replicas.needsProof(partition) &&
       judgeByState(state, partition, replicas.get(partition)!) === undefined;
   }
 

@@ -43,7 +43,7 @@ describe("a replica that has caught up", () => {
   });
 });
 
-describe("a durable replica at protocol level 9", () => {
+describe("a durable replica", () => {
   const OWN = { member: "b~1", addedVersion: 1 }, OTHER = { member: "a~1", addedVersion: 1 };
   const timelines = [{ id: "A", parent: "", fork: { position: 0, epoch: 0 }, version: 0 }];
   const from = { position: 1, epoch: 1 };
@@ -67,7 +67,7 @@ describe("a durable replica at protocol level 9", () => {
     };
     const follower = new Follower({
       replicas,
-      assignments: { state: { ...NO_STATE, level: 9, partitions: [record] }, member() {} },
+      assignments: { state: { ...NO_STATE, partitions: [record] }, member() {} },
       budget: { admitSnapshot: () => true },
       member: () => "b~1",
       requestHistory: (partition) => requested.push(partition),

@@ -3,7 +3,6 @@
  *
  * @module
  */
-import { hasFeature } from "../../coordination/core/features.ts";
 import { isLinkBroken, type MemberRecord } from "../../coordination/core/state.ts";
 import { listOf, number, record, text } from "../../../kit/pure/shapes.ts";
 import { jsonMethod, type Method } from "../../../transport/rpc/method.ts";
@@ -23,7 +22,7 @@ interface TailRequest extends LeaderLog {
   readonly generation: number;
 }
 
-/** From protocol level 9. The response is `null` unless the replica is in sync in that epoch. */
+/** The response is `null` unless the replica is in sync in that epoch. */
 const READ_TAIL: Method<TailRequest, TailReport | null> = jsonMethod("store.tail", "data");
 const IS_MARK = /* @__PURE__ */ record({ position: number, epoch: number });
 const IS_REPORT = /* @__PURE__ */ record({
@@ -74,7 +73,6 @@ export class FullDiskReads {
     if (core.isClosed || replica.epoch !== epoch || epochOf(partition) !== epoch) return undefined;
     const followers = this.#liveFollowers(partition);
     if (followers.length === 0 || followers.some(({ disk }) => disk !== "fails")) return undefined;
-    if (!hasFeature(context.state, "readComparison")) return undefined;
     const keys = this.#followerKeys.get(leader);
     if (keys === undefined) this.#compare(partition, leader, followers).catch(context.fail);
     return keys ?? null;

@@ -1,4 +1,3 @@
-import { hasFeature } from "../../coordination/core/features.ts";
 import type { State } from "../../coordination/core/state.ts";
 import { VERSIONS_PER_SECOND } from "../../coordination/core/versions.ts";
 import type { MemberContext } from "../../coordination/member_context.ts";
@@ -41,7 +40,7 @@ export class InheritedEpochs {
     for (const { replica } of this.#replicas.all.values()) epoch = Math.max(epoch, replica.epoch);
     // An epoch that is only a little ahead is of a state that this member has yet to apply.
     const known = Math.max(state.version + VERSIONS_PER_SECOND, this.#highest, this.#foreign);
-    if (epoch <= known || !hasFeature(state, "timelines")) return;
+    if (epoch <= known) return;
     this.#foreign = epoch;
     this.#context.propose({ type: "advance", past: epoch + VERSIONS_PER_SECOND })
       .catch(() => {/* The member has closed. */});
@@ -57,7 +56,7 @@ export class InheritedEpochs {
 
   #advance(state: State): void {
     const membership = `${state.cluster} ${this.#context.local.member}`;
-    if (membership === this.#membership || !hasFeature(state, "versionSkips")) return;
+    if (membership === this.#membership) return;
     this.#membership = membership;
     this.#highest = Math.max(0, ...this.#replicas.all.values().map(({ replica }) => replica.epoch));
     if (this.arePassedIn(state)) return;

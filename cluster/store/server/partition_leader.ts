@@ -1,10 +1,9 @@
 import { blankOf } from "../../../kit/pure/blank.ts";
 import { ClientRequest, type PolicyCheck } from "../core/executor.ts";
 import { Envelope } from "../wire/methods.ts";
-import { hasFeature } from "../../coordination/core/features.ts";
 import type { MemberContext } from "../../coordination/member_context.ts";
 import type { Callback } from "../../../transport/rpc/method.ts";
-import { bytesOfChange, fitsMessage, type Write } from "../core/change.ts";
+import { fitsMessage, type Write } from "../core/change.ts";
 import { Leader, type LeaderEffect, type LeaderInput, type LeaderTime } from "../core/leader.ts";
 import {
   type Append,
@@ -31,9 +30,6 @@ import type { ReplicationRounds, Round } from "./replication_rounds.ts";
 import type { Revocations } from "./revocations.ts";
 import type { TransferLinks } from "./transfer_links.ts";
 import type { TransferShare } from "./transfer_share.ts";
-
-/** Of a change that is sent as JSON. 16 MiB of bytes fit, in Base64. */
-const MAX_APPENDED_BYTES = 24 * 1024 * 1024;
 
 type Caller = Pick<Callback<Result>, "resolve"> & Partial<Callback<Result>>;
 
@@ -123,11 +119,7 @@ export class PartitionLeader implements PartitionData {
   }
 
   append(writes: readonly Write[]): Promise<boolean> | Refusal {
-    const change = { writes, result: null };
-    const fits = hasFeature(this.#host.budget, "binaryRpc")
-      ? fitsMessage(change, this.limits.maxChangeBytes)
-      : bytesOfChange(change) - 64 * writes.length <= MAX_APPENDED_BYTES;
-    if (!fits) return "tooLarge";
+    if (!fitsMessage({ writes, result: null }, this.limits.maxChangeBytes)) return "tooLarge";
     let refused: Result | undefined;
     const committed = new Promise<boolean>((resolve) => {
       this.step({
@@ -258,9 +250,9 @@ export class PartitionLeader implements PartitionData {
    * is of another history, the state would never replace this leader by itself.
    */
   outrank(epoch: number): void {
-    const { context, assignments } = this.#host;
+    const { context } = this.#host;
     const isCurrent = () => this.#host.epochOf(this.#partition) === this.epoch;
-    if (this.core.isClosed || !isCurrent() || !hasFeature(assignments.state, "timelines")) return;
+    if (this.core.isClosed || !isCurrent()) return;
     context.propose({ type: "advance", past: epoch })
       .then(
         () => isCurrent() && context.leaderships.resign(this.#partition),
@@ -340,11 +332,11 @@ function assignmentOf(
   partition: number,
 ): Assignment {
   const isRevoking = revocations.isPending(assignments.state, partition);
+  const timelines = replicas.get(partition)?.replica.timelines ?? [];
   return {
     ...assignments.of(partition),
     isRevoking,
-    comparesLogs: hasFeature(assignments.state, "logComparison"),
-    ...assignments.historyOf(partition, replicas.get(partition)?.replica.timelines ?? []),
+    timelineSource: assignments.timelineSourceOf(partition, timelines),
   };
 }
 

@@ -1,5 +1,4 @@
 import type { Command, PartitionChange } from "../../coordination/core/commands.ts";
-import { hasFeature } from "../../coordination/core/features.ts";
 import { refusesFirstWrite } from "../../coordination/core/replicas/stand_ins.ts";
 import { hasLastEstablishedReplica } from "../../coordination/core/replicas/probation.ts";
 import type { MemberContext } from "../../coordination/member_context.ts";
@@ -81,10 +80,7 @@ export class Proposals {
   }
 
   #store(partition: number, epoch: number): Promise<unknown> {
-    const { state, defer } = this.#context;
-    if (!hasFeature(state, "commandBatches")) {
-      return this.#propose({ type: "store", partition, epoch });
-    }
+    const { defer } = this.#context;
     if (this.#batch === undefined) {
       const epochs: [number, number][] = [];
       const committed = new Promise<void>((resolve) => defer(resolve)).then(() => {

@@ -45,7 +45,7 @@ describe("a leader's proposals", () => {
     ];
     let begun;
     const proposals = new Proposals({
-      state: { level: 8, members: [], partitions },
+      state: { members: [], partitions },
       leaderships: { epochOf: () => 1 },
       defer: (task) => queueMicrotask(task),
       propose: ({ epochs }) => Promise.resolve(begun = epochs.map(([partition]) => partition)),

@@ -20,7 +20,7 @@ import type { LocalReplica, Placed } from "./replicas.ts";
  * Judges a complete replica that is no longer assigned, or that a snapshot is about to replace.
  *
  * @param start The request that starts the snapshot transfer, if there is one.
- * @param history That of the partition's leader. There is none below protocol level 9.
+ * @param history That of the partition's leader.
  */
 export function judgeReplica(
   state: State,
@@ -70,7 +70,7 @@ function doubtOf(partition: number, cause: string): Doubt {
   return { doubt: `partition ${partition} ${cause}` };
 }
 
-/** The rules of protocol level 8, which infer from the cluster state what the in-sync set descends from. */
+/** The rules for a replica that was stored without timelines. They infer from the cluster state what the in-sync set descends from. */
 function judgeWithoutTimelines(
   state: State,
   partition: number,

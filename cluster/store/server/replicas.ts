@@ -101,13 +101,17 @@ export class Replicas implements JournalContent {
     copyJournal: (why: string) => void,
     saveTail: (tail: Tail) => void,
   ): void {
+    // Each replay drops an unfinished copy again. A record of that would change the files' format,
+    // although the member may yet fail to start and leave them to an earlier release.
+    for (const [partition, { replica }] of this.all) {
+      if (!replica.isComplete) this.#drop(partition);
+    }
     this.#saveTail = saveTail;
     this.journal = journal;
     this.#copyJournal = copyJournal;
     for (const [partition, { replica }] of this.all) {
       replica.markLoaded();
-      if (replica.isComplete) this.#persist(partition, replica);
-      else this.drop(partition, UNFINISHED);
+      this.#persist(partition, replica);
     }
   }
 

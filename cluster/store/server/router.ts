@@ -5,7 +5,6 @@
  * @module
  */
 import { Envelope } from "../wire/methods.ts";
-import { hasFeature } from "../../coordination/core/features.ts";
 import { refusesFirstWrite } from "../../coordination/core/replicas/stand_ins.ts";
 import { type Callback, NoResponseError } from "../../../transport/rpc/method.ts";
 import { serviceNamespaceOf } from "../core/keys.ts";
@@ -194,13 +193,11 @@ export class Router {
     return isCurrent && core.isReady ? replica : undefined;
   }
 
-  /** The retry of a `clear` must be logged here too, once senders mark their first attempts. */
+  /** The retry of a `clear` must be logged here too. */
   #emptyResultOf({ type, isFirstAttempt, stamp }: Operation): Result | undefined {
     if (type !== "clear") return EMPTY_RESULTS[type];
     // Only a running leader can note a generation, and so refuse the writes that its client gave up.
-    if (isFirstAttempt && !stamp?.generation) return unlogged(NOTHING_CLEARED);
-    const marksAttempts = hasFeature(this.#host.assignments.state, "unloggedAttempts");
-    return marksAttempts ? undefined : done(NOTHING_CLEARED);
+    return isFirstAttempt && !stamp?.generation ? unlogged(NOTHING_CLEARED) : undefined;
   }
 
   #replicate(

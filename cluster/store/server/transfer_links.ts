@@ -18,12 +18,12 @@ export class TransferLink {
   usedMs: number = 0;
   readonly #maxBytes: () => number;
   readonly #clock: Clock;
-  readonly #ping: () => Promise<unknown> | undefined;
+  readonly #ping: () => Promise<unknown>;
   #isPinging = false;
   #lastTurn: Promise<unknown> = Promise.resolve();
   #wake: (() => void) | undefined;
 
-  constructor(clock: Clock, ping: () => Promise<unknown> | undefined, maxBytes: () => number) {
+  constructor(clock: Clock, ping: () => Promise<unknown>, maxBytes: () => number) {
     this.#clock = clock;
     this.#ping = ping;
     this.#maxBytes = maxBytes;
@@ -41,8 +41,8 @@ export class TransferLink {
 
   /** Measures a round trip for the window, unless a ping is in flight. */
   ping(isThrottled: boolean): void {
-    const response = this.#isPinging ? undefined : this.#ping();
-    if (response === undefined) return;
+    if (this.#isPinging) return;
+    const response = this.#ping();
     const sentMs = this.#clock.now();
     const maxStretch = isThrottled ? THROTTLED_STRETCH : STRETCH;
     this.#isPinging = true;
@@ -72,12 +72,12 @@ export class TransferLink {
 /** A member's links, by address. */
 export class TransferLinks {
   readonly #clock: Clock;
-  readonly #ping: (addr: string) => Promise<unknown> | undefined;
+  readonly #ping: (addr: string) => Promise<unknown>;
   readonly #links = new Map<string, TransferLink>();
   #activeCount = 0;
 
-  /** @param ping Makes a request that needs no disk, if the peer supports one. */
-  constructor(clock: Clock, ping: (addr: string) => Promise<unknown> | undefined) {
+  /** @param ping Makes a request that needs no disk. */
+  constructor(clock: Clock, ping: (addr: string) => Promise<unknown>) {
     this.#clock = clock;
     this.#ping = ping;
   }

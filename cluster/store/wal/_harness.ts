@@ -8,6 +8,7 @@ import { engineInternalsOf } from "../../member/internals.ts";
 import { Cluster, type ClusterOptions, memory, type MemoryCoordination } from "../../mod.ts";
 import { inMemory } from "../../coordination/memory/memory.ts";
 import { RaftStrategy } from "../../coordination/raft/mod.ts";
+import { ageJournal } from "./_harness_formats.ts";
 
 /**
  * Members in virtual time, each name with a simulated disk. `errors` collects errors in the log, and
@@ -88,6 +89,11 @@ export function limitSpace({ data }: PersistentStorage, isFull: (path: string) =
     };
     return { ...files, open };
   };
+}
+
+/** Makes the data of stopped members that of an earlier release, which recorded no timelines. */
+export async function ageDisks(disks: Iterable<PersistentStorage>, format = 2): Promise<void> {
+  for (const { data } of disks) await ageJournal({ files: data.files, directory: "data" }, format);
 }
 
 export const runtimeOf = (cluster: Cluster): MemberRuntime =>

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { Buffer } from "node:buffer";
+import type { Buffer } from "node:buffer";
 import { Reader, Writer } from "../../../transport/rpc/encoding.ts";
 import type { WalRecord } from "../core/records.ts";
 import { recordCodec } from "./record_codec.ts";
@@ -14,40 +14,28 @@ export type Body = readonly Uint8Array[];
 
 const BINARY = Uint8Array.of(0);
 
-/** Encodes the bodies of consecutive batches. */
+/** Encodes the bodies of consecutive batches, in format 2. */
 export class BodyEncoder {
-  readonly #isBinary: boolean;
   readonly #writer = new Writer((bytes) => {
     this.#parts.push(bytes);
     this.length += bytes.length;
   });
   #parts: Uint8Array[] = [BINARY];
-  #text = "";
-  /** The size of the current body, to within 128 KiB if it is ASCII or binary. */
+  /** The size of the current body, to within 128 KiB. */
   length: number = 0;
 
-  constructor(format: number) {
-    this.#isBinary = format > 1;
-  }
-
   add(record: WalRecord): void {
-    if (this.#isBinary) {
-      this.#writer.begin();
-      recordCodec.write(this.#writer, record);
-      this.#writer.end();
-    } else {
-      this.#text += (this.#text === "" ? "" : ",") + JSON.stringify(record);
-      this.length = this.#text.length;
-    }
+    this.#writer.begin();
+    recordCodec.write(this.#writer, record);
+    this.#writer.end();
   }
 
   /** Returns the current body, and starts the next. */
   take(): Body {
     this.#writer.flush();
     this.#writer.symbols.clear();
-    const body = this.#isBinary ? this.#parts : [Buffer.from(`[${this.#text}]`)];
+    const body = this.#parts;
     this.#parts = [BINARY];
-    this.#text = "";
     this.length = 0;
     return body;
   }

@@ -3,6 +3,7 @@ import { assert, assertEquals } from "@std/assert";
 import * as fc from "fast-check";
 import { Buffer } from "node:buffer";
 import { describe, it } from "node:test";
+import { bodyIn } from "./_harness_formats.ts";
 import { BodyEncoder, decodeBody } from "./batch_body.ts";
 
 const exactly = fc.constant;
@@ -33,7 +34,7 @@ const record = fc.oneof(
   fc.tuple(exactly("cluster"), text),
 );
 
-function encode(records, encoder = new BodyEncoder(2)) {
+function encode(records, encoder = new BodyEncoder()) {
   for (const one of records) encoder.add(one);
   return encoder.take();
 }
@@ -62,8 +63,10 @@ describe("the body of a batch", () => {
     it(`decodes to its records without earlier batches, in format ${format}`, async () => {
       await fc.assert(
         fc.property(list(fc.array(record)), (batches) => {
-          const encoder = new BodyEncoder(format);
-          const bodies = batches.map((records) => encode(records, encoder));
+          const encoder = new BodyEncoder();
+          const bodies = batches.map((records) =>
+            format === 1 ? bodyIn(1, records) : encode(records, encoder)
+          );
           assertEquals(bodies.map(decode), batches);
           assert(!bodies.some((body) => Buffer.concat(body).includes("ff636b64", 0, "hex")));
         }),

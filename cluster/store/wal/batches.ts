@@ -15,7 +15,7 @@ import { crc32 } from "../../../kit/machine_crc32.ts";
 import type { OpenFile } from "../../../kit/files/file_system.ts";
 import type { Body } from "./batch_body.ts";
 
-/** Files stay in format 1 while the cluster is at protocol level 1. */
+/** The format of new files. Those of format 1 are only read. */
 export const LATEST_FORMAT = 2;
 
 /** The first batch of every file; the others are lists of records. A snapshot ends with another one of these. */
@@ -40,8 +40,8 @@ export function encodeBatch(body: Body, offset: number): Uint8Array {
 }
 
 /** The body of a {@link FileHeader}. */
-export function encodeHeader(format: number, logBytes: number): Body {
-  return [Buffer.from(JSON.stringify({ format, logBytes } satisfies FileHeader))];
+export function encodeHeader(logBytes: number): Body {
+  return [Buffer.from(JSON.stringify({ format: LATEST_FORMAT, logBytes } satisfies FileHeader))];
 }
 
 /** `undefined` if the body holds records. */

@@ -6,7 +6,7 @@ import { Replicas } from "../server/replicas.ts";
 import { addrOf, Machines } from "../../acceptance/_harness.ts";
 import { acquire } from "../../services/jobs/mod.ts";
 import { assertRefused, range } from "../_harness.ts";
-import { limitSpace, runtimeOf, withDisks } from "./_harness.ts";
+import { ageDisks, limitSpace, runtimeOf, withDisks } from "./_harness.ts";
 import { recover } from "./folder.ts";
 
 const KEYS = range(24).map((i) => `key${i}`);
@@ -343,14 +343,15 @@ describe("a directory that is an older copy", () => {
   });
 
   /** "b" crashes so long after the last writes, and returns after its eviction. */
-  async function evictedBeside(afterMs, options) {
-    const { world, disks, join, voter } = await beside("ab", options);
+  async function evictedBeside(afterMs, isOld) {
+    const { world, disks, join, voter } = await beside("ab");
     await world.advance(1_000);
     const restore = disks.get("a").snapshot();
     await write(voter, "new");
     await world.advance(afterMs);
     for (const name of "ab") world.crash(name);
     restore();
+    if (isOld) await ageDisks([disks.get("a"), disks.get("b")]);
     await join("a");
     await world.advance(70_000);
     assertEquals(await read(voter), ["old"]);
@@ -359,22 +360,27 @@ describe("a directory that is an older copy", () => {
     return { voter, disk: disks.get("b") };
   }
 
-  for (const [maxProtocol, afterMs] of [[8, 0], [9, 1_000]]) {
-    it(`does not destroy the disk of a member that was evicted beside it, at level ${maxProtocol}`, async () => {
-      const { voter, disk } = await evictedBeside(afterMs, { maxProtocol });
+  for (const isOld of [false, true]) {
+    const data = `${isOld ? "without" : "with"} timelines`;
+
+    it(`does not destroy the disk of a member that was evicted beside it, ${data}`, async () => {
+      const { voter, disk } = await evictedBeside(1_000, isOld);
       assertMatch(reasons(voter), /b has set aside/);
       assertEquals(await valuesIn(disk, "aside/data-1"), [KEYS.length, "new"]);
     });
-  }
 
-  it("leaves that member the writes that it had not seen committed, as tails", async () => {
-    const { voter, disk } = await evictedBeside(0);
-    const folders = await disk.data.files.list("aside");
-    const saved = await Promise.all(folders.map((name) => valuesIn(disk, `aside/${name}`)));
-    assertEquals([voter.health.reasons, folders.filter((name) => !/^tail-/.test(name))], [[], []]);
-    assertEquals(saved.reduce((sum, [count]) => sum + count, 0), KEYS.length);
-    assertEquals(new Set(saved.map(([, ...values]) => values.join())), new Set(["new"]));
-  });
+    it(`leaves that member the writes that it had not seen committed, as tails, ${data}`, async () => {
+      const { voter, disk } = await evictedBeside(0, isOld);
+      const folders = await disk.data.files.list("aside");
+      const saved = await Promise.all(folders.map((name) => valuesIn(disk, `aside/${name}`)));
+      assertEquals([voter.health.reasons, folders.filter((name) => !/^tail-/.test(name))], [
+        [],
+        [],
+      ]);
+      assertEquals(saved.reduce((sum, [count]) => sum + count, 0), KEYS.length);
+      assertEquals(new Set(saved.map(([, ...values]) => values.join())), new Set(["new"]));
+    });
+  }
 
   it("says what it lacks while the copy that it must set aside does not fit", async () => {
     const { world, disks, join, voter } = await beside("ab");

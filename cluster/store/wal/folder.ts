@@ -20,7 +20,8 @@ export interface Recovered {
   readonly number: number;
   /** The end of that log. */
   readonly offset: number;
-  readonly format: number;
+  /** Whether that log has an earlier format, so that nothing may be appended to it. */
+  readonly isOutdated: boolean;
   /** The size of all files that were read. */
   readonly bytes: number;
 }
@@ -60,7 +61,7 @@ export async function recover(
   if (snapshot && !snapshot.end) throw damaged(folder, `snapshot-${first}`, "ends too early");
   let bytes = snapshot?.offset ?? 0;
   let offset = 0;
-  let format = 1;
+  let isOutdated = false;
   for (let number = Math.max(1, first); number <= last; number++) {
     const name = `log-${number}`;
     if (!names.includes(name)) throw damaged(folder, name, "is missing");
@@ -74,12 +75,12 @@ export async function recover(
       throw damaged(folder, name, "ends too early");
     }
     offset = log.offset;
-    format = log.header.format;
+    isOutdated = log.header.format < LATEST_FORMAT;
     bytes += offset;
   }
   await files.syncDirectory(directory);
   await removeObsolete(folder, first);
-  return { number: last, offset, format, bytes };
+  return { number: last, offset, isOutdated, bytes };
 }
 
 /** The names of the finished files: snapshots first, and each kind in order. */

@@ -4,22 +4,25 @@ import { describe, it } from "node:test";
 import { VERSIONS_PER_SECOND } from "../../coordination/core/versions.ts";
 import { range } from "../_harness.ts";
 import { Replicas } from "../server/replicas.ts";
-import { runtimeOf, withDisks } from "./_harness.ts";
+import { ageDisks, runtimeOf, withDisks } from "./_harness.ts";
 import { recover } from "./folder.ts";
 
 const KEYS = range(24).map((i) => `key${i}`);
-const UPGRADED = { maxProtocol: 9 };
 const write = (member, value) => Promise.all(KEYS.map((key) => member.store("s").set(key, value)));
 const read = (member) => Promise.all(KEYS.map((key) => member.store("s").get(key)));
 const all = (value) => KEYS.map(() => value);
 const dataAside = async ({ data }) =>
   (await data.files.list("aside").catch(() => [])).filter((name) => !name.startsWith("raft-"));
 
-/** The entries of the store in a folder. */
-async function entriesIn({ data }, directory) {
+async function replicasIn({ data }, directory) {
   const replicas = new Replicas();
   await recover({ files: data.files, directory }, (record) => replicas.apply(record));
-  return [...replicas.all.values()].flatMap(({ replica: { entries } }) =>
+  return [...replicas.all.values()];
+}
+
+/** The entries of the store in a folder. */
+async function entriesIn(disk, directory) {
+  return (await replicasIn(disk, directory)).flatMap(({ replica: { entries } }) =>
     entries.keys().filter((key) => key.startsWith("s\0")).map((key) => [
       key,
       JSON.parse(entries.peek(key).text),
@@ -37,9 +40,9 @@ async function three(options) {
 }
 
 describe("an intact member that meets two restored ones", () => {
-  for (const [lateMs, maxProtocol] of [[0, 9], [90_000, 9], [150_000, 8]]) {
-    it(`sets its newer data of level ${maxProtocol} aside, ${lateMs} ms after they have written`, async () => {
-      const { world, disks, join, members } = await three({ maxProtocol });
+  for (const [lateMs, isOld] of [[0, false], [90_000, false], [150_000, true]]) {
+    it(`sets its newer data ${isOld ? "without" : "with"} timelines aside, ${lateMs} ms after they have written`, async () => {
+      const { world, disks, join, members } = await three();
       const restores = [..."ab"].map((name) => disks.get(name).snapshot());
       await members[1].close();
       await join("b");
@@ -48,11 +51,12 @@ describe("an intact member that meets two restored ones", () => {
       await world.advance(2_000);
       for (const name of "abc") world.crash(name);
       for (const restore of restores) restore();
-      const [a] = await Promise.all([join("a", UPGRADED), join("b", UPGRADED)]);
+      if (isOld) await ageDisks(disks.values());
+      const [a] = await Promise.all([join("a"), join("b")]);
       // These take the positions of the lost writes, and more.
       for (const _ of range(3)) await write(a, "forked");
       await world.advance(lateMs);
-      await join("c", UPGRADED);
+      await join("c");
       await world.advance(20_000);
       assertEquals([await read(a), a.health.status], [all("forked"), "degraded"]);
       assertEquals(await dataAside(disks.get("c")), ["data-1"]);
@@ -131,15 +135,16 @@ describe("a follower that a leader of another history has fenced", () => {
 });
 
 describe("a member that starts after its eviction", () => {
-  for (const [late, maxProtocol] of [..."abc"].flatMap((name) => [[name, 9], [name, 8]])) {
-    it(`sets nothing aside after a clean stop of all at level ${maxProtocol}, if it is "${late}"`, async () => {
-      const { world, disks, join, members } = await three({ maxProtocol });
-      // With this much data, no compaction drops the epochs that a member of level 8 has missed.
-      if (maxProtocol === 8) await members[0].store("padding").set("k", "x".repeat(100_000));
+  for (const [late, isOld] of [..."abc"].flatMap((name) => [[name, false], [name, true]])) {
+    it(`sets nothing aside after a clean stop of all ${isOld ? "without" : "with"} timelines, if it is "${late}"`, async () => {
+      const { world, disks, join, members } = await three();
+      // With this much data, no compaction drops the epochs that a replica without timelines has missed.
+      if (isOld) await members[0].store("padding").set("k", "x".repeat(100_000));
       for (const one of members.toReversed()) await one.close(), await world.advance(1_000);
-      const starts = [..."abc".replace(late, "")].map((name) => join(name, UPGRADED));
+      if (isOld) await ageDisks(disks.values());
+      const starts = [..."abc".replace(late, "")].map((name) => join(name));
       await world.advance(150_000);
-      const [last] = await Promise.all([join(late, UPGRADED), ...starts]);
+      const [last] = await Promise.all([join(late), ...starts]);
       await world.advance(30_000);
       assertEquals([await read(last), last.health.reasons], [all("open"), []]);
       for (const disk of disks.values()) assertEquals(await dataAside(disk), []);
@@ -155,17 +160,42 @@ describe("timelines", () => {
       ),
     );
 
-  it("begin with the upgrade, and a rolling restart adds none", async () => {
-    const { world, join, members } = await three({ maxProtocol: 8 });
-    assertEquals(counts(members[0]), new Set([0]));
-    for (const [i, name] of [..."abcabc"].entries()) {
-      await members[i % 3].close();
-      members[i % 3] = await join(name, { maxProtocol: 9 });
+  for (const format of [1, 2]) {
+    it(`begin on data of format ${format} that has none, and a rolling restart adds none`, async () => {
+      const { world, disks, join, members: old } = await three();
+      for (const one of old) await one.close();
+      await ageDisks(disks.values(), format);
+      const stored = await replicasIn(disks.get("a"), "data");
+      assertEquals(new Set(stored.map(({ replica }) => replica.timelines.length)), new Set([0]));
+      const members = await Promise.all([..."abc"].map((name) => join(name)));
       await world.advance(10_000);
-    }
-    for (const one of members) assertEquals(counts(one), new Set([1]));
-    assertEquals(await read(members[0]), all("open"));
-  });
+      for (const [i, name] of [..."abcabc"].entries()) {
+        await members[i % 3].close();
+        members[i % 3] = await join(name);
+        await world.advance(10_000);
+      }
+      for (const one of members) assertEquals(counts(one), new Set([1]));
+      assertEquals(await read(members[0]), all("open"));
+    });
+  }
+
+  for (const crashing of ["a", "ab", "abc"]) {
+    it(`lose no data of format 1 if the power of "${crashing}" fails while the first begins`, async () => {
+      for (const afterMs of [0, 5, 20, 50, 100, 200]) {
+        const { world, disks, join, members: old } = await three({ partitions: 2 });
+        for (const one of old) await one.close();
+        await ageDisks(disks.values(), 1);
+        await Promise.all([..."abc"].map((name) => join(name)));
+        await world.advance(afterMs);
+        for (const name of crashing) world.crash(name);
+        const [a] = await Promise.all([...crashing].map((name) => join(name)));
+        await world.advance(20_000);
+        assertEquals([await read(a), a.health.reasons], [all("open"), []], `after ${afterMs} ms`);
+        for (const disk of disks.values()) assertEquals(await dataAside(disk), []);
+        await write(a, "paid");
+      }
+    });
+  }
 
   it("let a member that leaves empty its directory before it closes", async () => {
     const { disks, members } = await three({ replicas: 2 });

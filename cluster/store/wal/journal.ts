@@ -9,7 +9,6 @@ import { errorCode } from "../../../kit/files/file_system.ts";
 import type { Logger } from "../../../kit/logger.ts";
 import type { WalRecord } from "../core/records.ts";
 import { type Body, BodyEncoder } from "./batch_body.ts";
-import { LATEST_FORMAT } from "./batches.ts";
 import { recover, type Recovered, removeObsolete } from "./folder.ts";
 import { LogFile, type LogFileOptions } from "./log_file.ts";
 import { copyJournal } from "./journal_copy.ts";
@@ -67,7 +66,7 @@ export class Journal {
   readonly #log: LogFile;
   readonly #closing = new AbortController();
   readonly #batches: Batch[] = [];
-  #encoder: BodyEncoder;
+  readonly #encoder = new BodyEncoder();
   /** The last batch, while it accepts records. */
   #open: Batch | undefined;
   #lastUrgent: Batch | undefined;
@@ -91,7 +90,6 @@ export class Journal {
   private constructor(options: JournalOptions, recovered: Recovered) {
     this.#options = options;
     this.#log = new LogFile(options, recovered);
-    this.#encoder = new BodyEncoder(recovered.format);
     this.#bytes = recovered.bytes;
   }
 
@@ -118,16 +116,6 @@ export class Journal {
   afterSync(listener: () => void): void {
     if (this.#lastUrgent === undefined) listener();
     else this.#lastUrgent.listeners.push(listener);
-  }
-
-  /** Writes later records to files of the latest format, which earlier releases refuse to read. */
-  upgrade(): void {
-    if (this.#log.format === LATEST_FORMAT) return;
-    this.#endBatch();
-    this.#encoder = new BodyEncoder(LATEST_FORMAT);
-    this.#log.format = LATEST_FORMAT;
-    // Otherwise no file has been started in the old format.
-    if (this.#log.number > 0 || this.#writing !== undefined) this.#roll();
   }
 
   /** Sets aside a copy of the files with all records so far. No later record is written before it is complete. */
@@ -223,7 +211,8 @@ export class Journal {
         if (this.#log.number === 0) await this.#log.roll();
         if (batch.prepare !== undefined) await batch.prepare();
         batch.prepare = undefined;
-        if (batch.rolls) await this.#log.roll();
+        // Not before the first write, so that a failed start leaves the files to the earlier release.
+        if (batch.rolls || this.#log.isOutdated) await this.#log.roll();
         batch.rolls = false;
         const bytes = await this.#log.append(batch.body);
         this.#pendingTicks = 0;
@@ -288,21 +277,14 @@ export class Journal {
     const syncLog = async () => {
       this.#requestSync(this.#batch());
       await abortable(this.synced(), signal);
-      // If an upgrade has started another log, that one's header records where this one ends.
-      return this.#log.number === first.logNumber ? this.#log.offset : 0;
+      return this.#log.offset;
     };
     const first = this.#roll();
     const records = content.snapshot();
     try {
       await syncLog();
-      const [number, format] = [first.logNumber, this.#log.format];
-      const bytes = await writeSnapshot(this.#options, {
-        number,
-        format,
-        records,
-        syncLog,
-        signal,
-      });
+      const number = first.logNumber;
+      const bytes = await writeSnapshot(this.#options, { number, records, syncLog, signal });
       this.#bytes = bytes + this.#log.offset;
       this.#extraBytes = Math.max(0, bytes - content.bytes);
       await removeObsolete(this.#options, number);

@@ -8,7 +8,8 @@ import { SimProcess } from "../../coordination/memory/process.ts";
 import { VirtualTime } from "../../coordination/memory/virtual_time.ts";
 import { Aside } from "../../coordination/storage/aside.ts";
 import { Replicas } from "../server/replicas.ts";
-import { encodeBatch, encodeHeader } from "./batches.ts";
+import { ageJournal, headerIn } from "./_harness_formats.ts";
+import { encodeBatch } from "./batches.ts";
 import { recover } from "./folder.ts";
 import { Journal } from "./journal.ts";
 
@@ -20,7 +21,7 @@ const setOf = (position: number) =>
   ] as const;
 
 /** One process with one partition. */
-async function open(disk: SimDisk, format = 2) {
+async function open(disk: SimDisk) {
   const time = new VirtualTime();
   const replicas = new Replicas();
   const errors: string[] = [];
@@ -40,7 +41,6 @@ async function open(disk: SimDisk, format = 2) {
     journal,
     (why) => journal.setAside(new Aside(filesOn(disk), "aside"), why, silent),
   );
-  if (format === 2) journal.upgrade();
   if (replicas.all.size === 0) replicas.apply(["make", 0, "a#1", 1, true]);
   const { replica } = replicas.get(0)!;
   const write = async () => {
@@ -72,9 +72,10 @@ async function assertRecovers(disk: SimDisk, committed: number, what: string): P
 
 async function closed(writes: number, format = 2): Promise<SimDisk> {
   const disk = new SimDisk(randomOf(1));
-  const { time, journal, write } = await open(disk, format);
+  const { time, journal, write } = await open(disk);
   for (let i = 0; i < writes; i++) await Promise.all([write(), time.advance(200)]);
   await journal.close();
+  if (format === 1) await ageJournal({ files: filesOn(disk), directory: "data" }, 1);
   return disk;
 }
 
@@ -186,7 +187,7 @@ describe("Journal", () => {
       disk.lose(name);
       await assertRejects(() => open(disk), Error, "is missing");
     }
-    intact.plant(intact.names[0]!, encodeBatch(encodeHeader(3, 0), 0));
+    intact.plant(intact.names[0]!, encodeBatch(headerIn(3, 0), 0));
     await assertRejects(
       () => open(intact),
       Error,
@@ -194,20 +195,40 @@ describe("Journal", () => {
     );
   });
 
-  it("changes its format only on an upgrade, at any step of a compaction", async () => {
+  it("continues files of format 1 in format 2, after a power failure at any operation", async () => {
     const formats = (disk) => [...disk.files().values()].map((bytes) => bytes[22] - 48);
-    const old = await closed(30, 1);
-    assertEquals(Math.max(...formats(old)), 1);
-    await assertRecovers(old, 30, "format 1");
-    for (let moment = 0; moment < 70; moment++) {
-      const disk = new SimDisk(randomOf(1));
-      const { time, journal, write } = await open(disk, 1);
-      let steps = 0;
-      disk.fault = () => void (steps++ === moment && queueMicrotask(() => journal.upgrade()));
-      for (let i = 0; i < 50; i++) await Promise.all([write(), time.advance(200)]);
-      assertEquals(Math.max(...formats(disk)), 2);
-      await assertRecovers(disk, 50, `step ${moment}`);
+    const disk = await closed(30, 1);
+    const old = disk.files();
+    assertEquals([formats(disk), disk.names.some((name) => /snapshot/.test(name))], [[1, 1], true]);
+    const { time, replica, write } = await open(disk);
+    const moments: [SimDisk, number][] = [];
+    disk.fault = () => void moments.push([disk.fork(), replica.log.commitIndex]);
+    await write();
+    for (const [name, bytes] of old) assertEquals(disk.read(name), bytes, name);
+    for (let i = 0; i < 25; i++) await Promise.all([write(), time.advance(200)]);
+    assertEquals(new Set(formats(disk)), new Set([2]));
+    for (const [step, [moment, committed]] of moments.entries()) {
+      for (let seed = 0; seed < (committed > 30 ? 1 : 8); seed++) {
+        const crashed = moment.fork();
+        crashed.crash(drawnCrash(randomOf(step + 1_000 * seed)));
+        await assertRecovers(crashed, Math.max(30, committed), `step ${step}, seed ${seed}`);
+      }
     }
+  });
+
+  it("leaves files of format 1 as they are until its first write, also with an unfinished copy", async () => {
+    const disk = await closed(30);
+    const receiver = await open(disk);
+    receiver.replicas.apply(["make", 1, "a#2", 1, false]);
+    await receiver.journal.close();
+    await ageJournal({ files: filesOn(disk), directory: "data" }, 1);
+    const old = disk.files();
+    const { time, journal, replicas } = await open(disk);
+    await time.advance(60_000);
+    await journal.close();
+    assertEquals([[...replicas.all.keys()], disk.files()], [[0], old]);
+    await assertRecovers(disk, 30, "format 1");
+    assertEquals([...(await open(disk)).replicas.all.keys()], [0]);
   });
 
   it("reads format 1", async () => {

@@ -19,25 +19,26 @@ export class LogFile {
   #file: OpenFile | undefined;
   #sizeBytes = 0;
   number: number;
-  /** The format of new files. */
-  format: number;
+  /** See {@link Recovered.isOutdated}. */
+  isOutdated: boolean;
   /** The end of the synced bytes. */
   offset: number;
 
-  constructor(options: LogFileOptions, { number, offset, format }: Recovered) {
+  constructor(options: LogFileOptions, { number, offset, isOutdated }: Recovered) {
     this.#options = options;
     this.number = number;
-    this.format = format;
+    this.isOutdated = isOutdated;
     this.offset = offset;
   }
 
   /** Starts the next file. */
   async roll(): Promise<void> {
     const { files, directory } = this.#options;
-    const bytes = encodeBatch(encodeHeader(this.format, this.offset), 0);
+    const bytes = encodeBatch(encodeHeader(this.offset), 0);
     await this.close();
     await writeAtomically(files, directory, { name: `log-${this.number + 1}`, bytes });
     this.number++;
+    this.isOutdated = false;
     this.offset = this.#sizeBytes = bytes.length;
   }
 

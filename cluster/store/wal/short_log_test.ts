@@ -59,10 +59,9 @@ describe("a data log that has lost its end", () => {
     }
   }
 
-  // At level 1 a follower cannot say that it is ahead, so the intact member must lead.
-  for (const [maxProtocol, first, second] of [[1, "b", "a"], [2, "a", "b"]]) {
-    it(`keeps committed writes at protocol level ${maxProtocol}, if "${first}" boots first`, async () => {
-      const { world, join } = await crashed("ab", { maxProtocol, quietMs: 1_000 });
+  for (const [first, second] of ["ab", "ba"]) {
+    it(`keeps committed writes, if "${first}" boots first`, async () => {
+      const { world, join } = await crashed("ab", { quietMs: 1_000 });
       const store = (await join(first)).store("s");
       const read = Promise.all(KEYS.map((key) => store.get(key)));
       await world.advance(6_000);

@@ -7,7 +7,6 @@ import type { Folder } from "./folder.ts";
 export interface SnapshotOptions {
   /** The number of the log that started when `records` was captured. */
   readonly number: number;
-  readonly format: number;
   readonly records: Iterable<WalRecord>;
   /** Syncs that log, and returns its length. The fuzzy snapshot is consistent only together with it. */
   readonly syncLog: () => Promise<number>;
@@ -21,7 +20,7 @@ const SYNC_BYTES = 4 * 1024 * 1024;
 /** Writes a snapshot atomically, in the background. @returns Its size in bytes. */
 export async function writeSnapshot(
   { files, directory }: Folder,
-  { number, format, records, syncLog, signal }: SnapshotOptions,
+  { number, records, syncLog, signal }: SnapshotOptions,
 ): Promise<number> {
   const path = `${directory}/snapshot-${number}`;
   const file = await files.open(`${path}.tmp`, "create");
@@ -37,14 +36,14 @@ export async function writeSnapshot(
     synced = offset;
   };
   try {
-    await write(encodeHeader(format, 0));
-    const encoder = new BodyEncoder(format);
+    await write(encodeHeader(0));
+    const encoder = new BodyEncoder();
     for (const record of records) {
       encoder.add(record);
       if (encoder.length >= MAX_BATCH_LENGTH) await write(encoder.take());
     }
     await write(encoder.take());
-    await write(encodeHeader(format, await syncLog()));
+    await write(encodeHeader(await syncLog()));
     await file.sync();
     await file.close();
     await files.rename(`${path}.tmp`, path);

@@ -9,7 +9,7 @@ import { writeAtomically } from "../../../kit/files/file_system.ts";
 import type { Change } from "../core/change.ts";
 import { packChange, type WalRecord } from "../core/records.ts";
 import { BodyEncoder } from "./batch_body.ts";
-import { encodeBatch, encodeHeader, LATEST_FORMAT } from "./batches.ts";
+import { encodeBatch, encodeHeader } from "./batches.ts";
 import type { Folder } from "./folder.ts";
 
 /** The id of every replica in a file of tails. */
@@ -32,8 +32,8 @@ export async function writeTails(
   lineage: string,
   tails: readonly Tail[],
 ): Promise<void> {
-  const batches = [encodeBatch(encodeHeader(LATEST_FORMAT, 0), 0)];
-  const encoder = new BodyEncoder(LATEST_FORMAT);
+  const batches = [encodeBatch(encodeHeader(0), 0)];
+  const encoder = new BodyEncoder();
   let offset = batches[0]!.length;
   const endBatch = () => {
     batches.push(encodeBatch(encoder.take(), offset));

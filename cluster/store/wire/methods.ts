@@ -1,5 +1,5 @@
 /**
- * The RPC methods of the data plane, from protocol 2 on. Values travel as opaque strings.
+ * The RPC methods of the data plane. Values travel as opaque strings.
  *
  * @module
  */
@@ -21,7 +21,7 @@ export class Envelope<T> {
   /** The assignment version that the sender knows. A receiver that lags waits briefly for it. */
   readonly version: number;
   readonly body: T;
-  /** The tag of the sender's generation. Releases up to 0.6.0 send none, and skip it. */
+  /** The tag of the sender's generation. A request without one is refused. */
   readonly generation?: number | undefined;
 
   constructor(partition: number, version: number, body: T, generation: number | undefined) {
@@ -68,15 +68,15 @@ export const REPLICATE: Method<Envelope<ReplicaRequest>, ReplicaResponse> = {
 
 /**
  * A member's memory pressure. Namespaces name stores; the empty one stands for all data. The field of
- * a managed consumer replaces `large`, which counts its queues as one. Releases up to 0.5.0 ignore it.
+ * a managed consumer replaces `large`, which counts its queues as one.
  */
 export interface Pressure extends Readonly<ConsumerPressures> {
   readonly full: readonly string[];
   /** Eviction has fallen behind the writes. */
   readonly throttled: readonly string[];
-  /** From protocol level 3, while a full member has a reserve left: the consumers that may not use it. */
+  /** While a full member has a reserve left: the consumers that may not use it. */
   readonly large?: readonly string[] | undefined;
-  /** From protocol level 7: replicas are about to move to other zones, so writes can wait for room. */
+  /** Replicas are about to move to other zones, so writes can wait for room. */
   readonly expectsRelief?: true | undefined;
 }
 
@@ -103,7 +103,7 @@ export const EVICT: Method<Eviction, null> = jsonMethod("store.evict", "data");
 export const MARK_USED: Method<readonly (readonly [key: string, partition: number])[], null> =
   jsonMethod("store.used", "data");
 
-/** From a member to the leaders of the replicas that it has stopped reading, from protocol 3 on. */
+/** From a member to the leaders of the replicas that it has stopped reading. */
 export const REVOKED: Method<Revoked, null> = jsonMethod("store.revoked", "data");
 
 /** Asks a leader for the histories of partitions, as of their assignment versions or later ones. */
@@ -113,7 +113,7 @@ export interface HistoryQuery {
   readonly versions: readonly (readonly [partition: number, version: number])[];
 }
 
-/** From protocol 9 on. `null`: the receiver does not lead that partition, or awaits a comparison. */
+/** `null`: the receiver does not lead that partition, or awaits a comparison. */
 export const HISTORIES: Method<HistoryQuery, readonly (LeaderHistory | null)[]> = jsonMethod(
   "store.histories",
   "data",

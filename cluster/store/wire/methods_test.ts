@@ -3,12 +3,6 @@ import { assert, assertEquals, assertThrows } from "@std/assert";
 import * as fc from "fast-check";
 import { Buffer } from "node:buffer";
 import { describe, it } from "node:test";
-import {
-  decodeRequest,
-  decodeResponse,
-  encodeRequest,
-  encodeResponse,
-} from "../compat/messages.ts";
 import { Reader, Writer } from "../../../transport/rpc/encoding.ts";
 import { operation, OPERATIONS, REFUSED } from "../core/operation.ts";
 import { EXECUTE, REPLICATE } from "./methods.ts";
@@ -228,16 +222,5 @@ describe("the store's wire format", () => {
       const bytes = encode(codec, [{ ...one, body: { ...one.body, timelines } }]);
       assertThrows(() => decode(codec, bytes), Error, "the timelines are invalid");
     }));
-  });
-
-  it("translates replication to protocol 1 and back", async () => {
-    const sent = (value) => JSON.parse(JSON.stringify(value));
-    await fc.assert(
-      fc.property(replicaRequest, replicaResponse, flag, (request, response, isFull) => {
-        assertEquals(decodeRequest(sent(encodeRequest(request))), request);
-        assertEquals(decodeResponse(sent(encodeResponse(response, isFull))), response);
-      }),
-      { seed: 1 },
-    );
   });
 });

@@ -10,7 +10,7 @@ export interface PeerHandlers {
   replicate(request: Envelope<ReplicaRequest>, reply: Callback<ReplicaResponse>): void;
 }
 
-/** Sends requests to other members, in one protocol version. */
+/** Sends requests to other members. */
 export interface Peers {
   execute(addr: string, request: Envelope<Operation>, callback: Callback<Result>): void;
   replicate(
@@ -20,18 +20,14 @@ export interface Peers {
   ): void;
 }
 
-/** Serves and speaks protocol 2. `onRequest` is called first for each request. */
-export function peersOf(rpc: MemberRpc, handlers: PeerHandlers, onRequest: () => void): Peers {
+/** Serves the requests of other members, and sends this member's. */
+export function peersOf(rpc: MemberRpc, handlers: PeerHandlers): Peers {
   rpc.serve(EXECUTE, (request, reply) => {
-    onRequest();
     if (request.body === undefined) reply.resolve(REFUSED.unsupported);
     else if (reply.connection.isBacklogged) reply.resolve(REFUSED.busy);
     else handlers.execute(request as Envelope<Operation>, reply);
   });
-  rpc.serve(REPLICATE, (request, reply) => {
-    onRequest();
-    handlers.replicate(request, reply);
-  });
+  rpc.serve(REPLICATE, (request, reply) => handlers.replicate(request, reply));
   return {
     execute: (addr, request, callback) =>
       rpc.connect(addr, EXECUTE.lane).call(EXECUTE, request, callback),

@@ -11,9 +11,9 @@ import { entriesCodec, writesCodec } from "./entry_codec.ts";
 import { requestIdCodec } from "./operation_codec.ts";
 
 const JSON_MESSAGE = 0, CHUNK = 1, APPEND = 2, APPEND_IN_SYNC = 3;
-/** From protocol level 3: a mark, and then an append. */
+/** A mark, and then an append. */
 const LOADED_END = 4;
-/** From protocol level 9: the leader's timelines, and then an append, with or without a mark. */
+/** The leader's timelines, and then an append, with or without a mark. */
 const TIMELINES = 5;
 const ACK = 1;
 

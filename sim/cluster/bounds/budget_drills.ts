@@ -104,7 +104,7 @@ export async function largeResults(site: Site): Promise<void> {
     const close = jobs.work(async (id) => {
       await site.sleep(300 + 300 * site.world.random());
       return { result: site.text(id, resultBytes, "chinese") };
-    }, { concurrency: 24, isOld: site.world.chance(0.3) });
+    }, { concurrency: 24 });
     await untilIdle(site, jobs, 8_000);
     await close();
   }, LAST_SHARE);

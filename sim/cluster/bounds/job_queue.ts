@@ -31,8 +31,6 @@ export interface WorkOptions {
   readonly concurrency: number;
   /** The worker's `removeOnComplete`. */
   readonly completed?: Retention;
-  /** Whether its claims name no retention, as those of release 0.5.0. */
-  readonly isOld?: boolean;
 }
 
 /**
@@ -121,7 +119,7 @@ export class JobQueue {
   }
 
   /** Starts a worker. @returns A function that closes it, after its running jobs. */
-  work(handler: Handler, { concurrency, completed = {}, isOld }: WorkOptions): () => Promise<void> {
+  work(handler: Handler, { concurrency, completed = {} }: WorkOptions): () => Promise<void> {
     const { clock, uniqueName } = this.#channels.link();
     let isOpen = true;
     const claimOf = () =>
@@ -130,7 +128,7 @@ export class JobQueue {
           token: uniqueName(),
           nowMs: this.nowMs,
           lockMs: LOCK_MS,
-          ...!isOld && { retention: { completed, failed: {} } },
+          retention: { completed, failed: {} },
         }
         : null;
     const loop = async () => {

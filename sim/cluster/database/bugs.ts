@@ -150,7 +150,7 @@ export const databaseBugs: readonly ClusterBug[] = [
       replace: "false",
     }, {
       file: "cluster/store/caller/policy.ts",
-      search: 'holdsCalls: () => hasFeature(context.state, "reclaimedPolicies")',
+      search: "holdsCalls: () => true",
       replace: "holdsCalls: () => false",
     }],
   },

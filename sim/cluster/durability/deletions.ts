@@ -3,7 +3,6 @@ import type { Replicas } from "../../../cluster/store/server/replicas.ts";
 import type { Journal } from "../../../cluster/store/wal/journal.ts";
 import { type CrashPolicy, keepAll, type SimDisk } from "../../disk/disk.ts";
 import type { Process } from "../process.ts";
-import { ForgottenEpochs } from "./forgotten_epochs.ts";
 import {
   JournalModel,
   type Removal,
@@ -38,7 +37,6 @@ export interface DeletionsOptions {
  * another disk, or set aside. It reads the records of the journals, and none of the product's proofs.
  */
 export class Deletions {
-  readonly forgottenEpochs: ForgottenEpochs = new ForgottenEpochs();
   readonly #options: DeletionsOptions;
   readonly #histories = new Map<number, WriteHistory>();
   /** The content of each process's journal, once that is open. */
@@ -77,13 +75,7 @@ export class Deletions {
       };
       model.observer = {
         committed: (partition, write, previous) => this.#historyOf(partition).add(write, previous),
-        began: (partition, timeline) => this.forgottenEpochs.began(partition, timeline),
-        removed: (partition, removal, replica) => {
-          if (removal.how !== "truncates") {
-            this.forgottenEpochs.erased(process.name, partition, replica);
-          }
-          this.#check(process, journal, partition, removal);
-        },
+        removed: (partition, removal) => this.#check(process, journal, partition, removal),
       };
       this.#models.set(process, model);
       attach(journal, ...rest);

@@ -4,12 +4,7 @@
  * @module
  */
 import { KEEP_VALUE } from "../../../cluster/store/core/change.ts";
-import {
-  type ReplicaRecord,
-  unpackChange,
-  type WalRecord,
-} from "../../../cluster/store/core/records.ts";
-import { type Timeline, timelineOf } from "../../../cluster/store/core/timelines.ts";
+import { type ReplicaRecord, type WalRecord } from "../../../cluster/store/core/records.ts";
 
 /** One write of one key in a partition's log. A `text` of `null` deletes the key. */
 export interface StoredWrite {
@@ -24,9 +19,6 @@ export class ReplicaModel {
   readonly entries: Map<string, StoredWrite> = new Map();
   /** The writes that this replica does not know to be committed, in order. */
   readonly tail: StoredWrite[] = [];
-  /** The first known position of each epoch in its log. */
-  readonly epochs: Map<number, number> = new Map();
-  hasTimeline: boolean = false;
   commitIndex: number = 0;
   lastIndex: number = 0;
   isComplete: boolean;
@@ -44,10 +36,8 @@ export class ReplicaModel {
 export interface JournalObserver {
   /** @param previous The write of the same key that it replaces. */
   committed(partition: number, write: StoredWrite, previous: StoredWrite | undefined): void;
-  /** Any replica has got a timeline, by a change or a snapshot. */
-  began(partition: number, timeline: Timeline): void;
   /** A replica was dropped, emptied or truncated. */
-  removed(partition: number, removal: Removal, replica: ReplicaModel): void;
+  removed(partition: number, removal: Removal): void;
 }
 
 /** The writes that one record took from a replica. */
@@ -76,12 +66,9 @@ export class JournalModel {
   #step(partition: number, record: ReplicaRecord): void {
     const replica = this.replicas.get(partition)!;
     if (record[0] === "change") {
-      const { 0: position, 1: epoch, 3: writes } = record[1];
+      const { 0: position, 3: writes } = record[1];
       if (position <= replica.lastIndex) this.#truncate(partition, replica, position);
       replica.lastIndex = position;
-      if (!replica.epochs.has(epoch)) replica.epochs.set(epoch, position);
-      const timeline = timelineOf(unpackChange(record[1]));
-      if (timeline !== undefined) this.#begin(partition, replica, timeline);
       for (const { 0: key, 1: text } of writes) {
         if (text !== KEEP_VALUE) replica.tail.push({ key, text, position });
       }
@@ -94,16 +81,9 @@ export class JournalModel {
     } else if (record[0] === "begin") {
       const empty = new ReplicaModel(false);
       empty.commitIndex = empty.lastIndex = record[1].position;
-      empty.epochs.set(record[1].reign, record[1].position);
-      for (const timeline of record[4]?.timelines ?? []) this.#begin(partition, empty, timeline);
       this.#remove(partition, "empties");
       this.replicas.set(partition, empty);
     }
-  }
-
-  #begin(partition: number, replica: ReplicaModel, timeline: Timeline): void {
-    replica.hasTimeline = true;
-    this.observer?.began(partition, timeline);
   }
 
   #commit(partition: number, replica: ReplicaModel, commitIndex: number): void {
@@ -118,11 +98,8 @@ export class JournalModel {
 
   #truncate(partition: number, replica: ReplicaModel, position: number): void {
     const tail = replica.tail.splice(countUpTo(replica.tail, position - 1));
-    for (const [epoch, first] of replica.epochs) {
-      if (first >= position) replica.epochs.delete(epoch);
-    }
     if (!replica.isComplete) return;
-    this.observer?.removed(partition, { how: "truncates", entries: [], tail }, replica);
+    this.observer?.removed(partition, { how: "truncates", entries: [], tail });
   }
 
   #remove(partition: number, how: Removal["how"]): void {
@@ -130,7 +107,7 @@ export class JournalModel {
     this.replicas.delete(partition);
     if (replica?.isComplete !== true) return;
     const { entries, tail } = replica;
-    this.observer?.removed(partition, { how, entries: [...entries.values()], tail }, replica);
+    this.observer?.removed(partition, { how, entries: [...entries.values()], tail });
   }
 }
 

@@ -4,7 +4,6 @@
  *
  * @module
  */
-import { hasFeature } from "../../../cluster/coordination/core/features.ts";
 import { repairClocks } from "../clocks.ts";
 import { partitionOf, PARTITIONS, type Process, runtimeOf } from "../process.ts";
 import { type Hits, LIMIT, type Visitor } from "./workload.ts";
@@ -92,7 +91,6 @@ async function crash(hits: Hits): Violation {
 
 /** Runs the drills, and returns the first violation. */
 export async function runDrills(hits: Hits): Violation {
-  if (!hasFeature(runtimeOf(anyMember(hits))!.state, "storeOperations")) return;
   for (const drill of [readsAndResets, deploy, crash]) {
     await recover(hits);
     hits.world.report(`drills ${drill.name}`);

@@ -32,7 +32,7 @@ export class Hits implements Workload {
   isLossy: boolean = true;
   /** Reported at the end, since a run with two clusters is excused only then. */
   violation: string | undefined;
-  /** Like release 0.6.0, these members name no limit and log every hit. */
+  /** These members name no limit, and have no room for pending hits, so they log every hit. */
   readonly #old = new Set<Process>();
   readonly #oldChance: number;
   #visitors = 0;

@@ -1,4 +1,3 @@
-import { hasFeature } from "../../../cluster/coordination/core/features.ts";
 import {
   NO_STATE,
   type PolicyKind,
@@ -114,7 +113,6 @@ export class PolicyWorkload implements Workload {
   async #write(process: Process | SimClient, handles: Handles): Promise<void> {
     const world = this.#world, writer = ++this.#writers;
     await this.#repeat(process, 300, async () => {
-      if (!hasFeature(this.#state, "reclaimedPolicies")) return;
       const kind = POLICY_KINDS[world.int(2)]!, isShared = world.chance(0.3);
       const name = `${kind}-${isShared ? "shared" : writer}-${this.#breaks}`;
       const declares = !isShared || writer % 2 === 0;

@@ -2,7 +2,6 @@ import { bug, type ClusterBug, tripping } from "../../planted/cluster.ts";
 import { runDrills } from "../hits/drills.ts";
 import { Hits } from "../hits/workload.ts";
 import type { Scenario } from "../scenario.ts";
-import { mixedVersions } from "../store/mixed_versions.ts";
 
 const HITS = "cluster/store/core/pending_hits.ts";
 const EXECUTOR = "cluster/store/core/executor.ts";
@@ -75,12 +74,12 @@ const bugs: readonly ClusterBug[] = [
   ]),
 ];
 
-/** A rate limiter with `confirm: "leader"` through crashes and deploys, sometimes beside older members. */
+/** A rate limiter with `confirm: "leader"` through crashes and deploys. */
 export const scenario: Scenario = {
   faultsMs: 6_000,
   workloads(world) {
     const hits = new Hits(world);
-    return [mixedVersions(world), hits, { finish: () => runDrills(hits), finishMs: 180_000 }];
+    return [hits, { finish: () => runDrills(hits), finishMs: 180_000 }];
   },
   bugs,
 };

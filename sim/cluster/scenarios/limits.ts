@@ -1,7 +1,6 @@
 import { bug, type ClusterBug, tripping } from "../../planted/cluster.ts";
 import { Limits } from "../limits/workload.ts";
 import type { Scenario } from "../scenario.ts";
-import { mixedVersions } from "../store/mixed_versions.ts";
 
 const CORE = "adapters/rate-limit/core/local_counts.ts";
 const HOLDER = "adapters/rate-limit/share_holder.ts";
@@ -68,8 +67,8 @@ const bugs: readonly ClusterBug[] = [
   ]),
 ];
 
-/** A rate limiter with a tolerance on every member, sometimes during an upgrade. */
+/** A rate limiter with a tolerance on every member. */
 export const scenario: Scenario = {
-  workloads: (world) => [mixedVersions(world), new Limits(world)],
+  workloads: (world) => [new Limits(world)],
   bugs,
 };

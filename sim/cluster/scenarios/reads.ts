@@ -6,7 +6,6 @@ import { TIMES } from "../process.ts";
 import type { Scenario } from "../scenario.ts";
 import { StoreCallers } from "../store/clients.ts";
 import { LocalReadChecks } from "../store/local_reads.ts";
-import { mixedVersions } from "../store/mixed_versions.ts";
 
 const READS = "cluster/store/server/local_reads.ts";
 
@@ -15,8 +14,7 @@ export const scenario: Scenario = {
   diskChance: 0.5,
   workloads(world) {
     const etcd = world.chance(0.4) ? new EtcdModel(world.time, world.random) : undefined;
-    const versions = etcd === undefined ? [mixedVersions(world)] : [];
-    return [...versions, new StoreCallers(world), new LocalReadChecks(world, etcd)];
+    return [new StoreCallers(world), new LocalReadChecks(world, etcd)];
   },
   strategy(options, { addr, sim }, { workloads, disks }) {
     const { etcd } = workloads.find((one) => one instanceof LocalReadChecks)!;

@@ -9,7 +9,6 @@ import { StoreCallers } from "../store/clients.ts";
 import { CommittedChanges } from "../store/committed_changes.ts";
 import { DiskFaults } from "../store/disk_faults.ts";
 import { majorityLoss } from "../store/majority_loss.ts";
-import { mixedVersions } from "../store/mixed_versions.ts";
 import { assertedStoreBugs } from "../../planted/assertions.ts";
 
 /** Calls of stores on every member and on a client, usually with persistence and sometimes with application hooks. */
@@ -20,7 +19,6 @@ export const scenario: Scenario = {
     const faults = new DiskFaults(world, withHooks);
     const calls = new StoreCallers(world, (process) => faults.onResponse(process));
     const workloads = [
-      mixedVersions(world),
       ...withHooks ? [new Application(world)] : [],
       faults,
       bursts(world),

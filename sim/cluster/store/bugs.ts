@@ -12,17 +12,6 @@ function bug(
 
 /** The bugs of replication and persistence that the simulator must find. */
 export const storeBugs: readonly ClusterBug[] = Object.freeze([
-  {
-    name: "upgraded-member-refused",
-    what: "A cluster at protocol level 1 refuses a member that also speaks level 2.",
-    trips: "could not start",
-    patches: [{
-      file: "cluster/coordination/core/controller_term.ts",
-      search: "const detail = incompatibility(state, profile);",
-      replace: "const isNewer = (state.level ?? 1) < (profile.protocols?.[1] ?? 1);\n" +
-        '  const detail = isNewer && state.version > state.baseVersion + 20 ? "newer" : undefined;',
-    }],
-  },
   // Leaders wait for replica recovery here, so two clusters can be active without leading one partition.
   {
     ...clusterBugs.find(({ name }) => name === "successor-ignored")!,
@@ -206,7 +195,7 @@ export const storeBugs: readonly ClusterBug[] = Object.freeze([
   },
 ]);
 
-/** The bugs of the operations of protocol 2. */
+/** The bugs of the atomic operations, listing and expiry. */
 export const operationBugs: readonly ClusterBug[] = Object.freeze([
   bug(
     "expiry-not-logged",
@@ -401,15 +390,15 @@ export const budgetBugs: readonly ClusterBug[] = Object.freeze([
     "budget-ignored",
     "A member is never full.",
     "memory/budget",
-    "usage.pinnedBytes >= fullBytes",
+    "usage.pinnedBytes >= maxBytes",
     "false",
   ),
   bug(
     "cache-fills-budget",
     "Evictable entries make a member refuse writes.",
     "memory/budget",
-    "usage.pinnedBytes >= fullBytes",
-    "usage.dataBytes >= fullBytes",
+    "usage.pinnedBytes >= maxBytes",
+    "usage.dataBytes >= maxBytes",
   ),
   bug(
     "follower-pressure-ignored",
@@ -437,8 +426,8 @@ export const budgetBugs: readonly ClusterBug[] = Object.freeze([
       "reserve-not-reported",
       "A full member refuses the writes of small stores.",
       "memory/budget",
-      'hasFeature(this, "memoryReserve")',
-      "false",
+      "const large = full[0] === ALL_DATA",
+      "const large = false",
     ),
     trips: "a small store",
   },

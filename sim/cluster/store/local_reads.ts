@@ -1,4 +1,3 @@
-import { hasFeature } from "../../../cluster/coordination/core/features.ts";
 import { nameOf, type State } from "../../../cluster/coordination/core/state.ts";
 import { announceExit } from "../../../cluster/coordination/exits.ts";
 import type { Prng } from "../../../kit/pure/prng.ts";
@@ -103,15 +102,13 @@ export class LocalReadChecks implements Workload {
         this.#world.unsettled() !== undefined
       );
       const all = [...living.values()];
-      const { level = 1, partitions: [record] } = all[0]!.state!;
+      const { partitions: [record] } = all[0]!.state!;
       const replicas = all.filter(({ name }) =>
         record!.inSync.some(({ member }) => nameOf(member) === name)
       );
       const leader = replicas.find(({ strategy }) => strategy!.member === record!.leader?.member);
       const follower = replicas.find((one) => one !== leader && !one.strategy!.controller?.self);
-      if (!hasFeature({ level }, "readLeases") || replicas.length < 3 || !leader || !follower) {
-        continue;
-      }
+      if (replicas.length < 3 || !leader || !follower) continue;
       await this.#increment(leader, 0);
       await sleep(leader, leaseMs / 2);
       await episode(leader, follower);

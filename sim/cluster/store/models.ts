@@ -1,5 +1,5 @@
 /**
- * Models of the operations added in protocol 2. Each performs a client's calls and checks their
+ * Models of the atomic operations, listing and expiry. Each performs a client's calls and checks their
  * results, under faults and concurrent clients.
  *
  * @module

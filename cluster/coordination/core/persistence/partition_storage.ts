@@ -65,10 +65,8 @@ export interface PartitionStorage {
   hasOtherLineage?(lineage: string): Promise<boolean>;
   /**
    * Raises each head to its fence, unless it has a higher one, and returns the heads.
-   *
-   * @param mayMove Whether the cluster has the feature `movedHeads`. It changes no call's result.
    */
-  fence(lineage: string, fences: readonly Fence[], mayMove: boolean): Promise<readonly Head[]>;
+  fence(lineage: string, fences: readonly Fence[]): Promise<readonly Head[]>;
   /** The fences of those heads that exist. */
   verify(lineage: string, partitions: readonly number[]): Promise<readonly Fence[]>;
   /** Applies the writes whose fence is the head's, and gives those heads `revision`. Returns their partitions. */

@@ -11,8 +11,8 @@ import { versionAt } from "../../../coordination/core/versions.ts";
 import { groupOf } from "../../../store/core/keys.ts";
 import { packChange } from "../../../store/core/records.ts";
 import { encodeTimeline } from "../../../store/core/timelines.ts";
-import { BodyEncoder } from "../../../store/wal/batch_body.ts";
-import { encodeBatch, encodeHeader } from "../../../store/wal/batches.ts";
+import { bodyIn, headerIn } from "../../../store/wal/_harness_formats.ts";
+import { encodeBatch } from "../../../store/wal/batches.ts";
 import { writeTails } from "../../../store/wal/tails.ts";
 import { nodeFileSystem } from "../../../../kit/files/node_file_system.ts";
 import { needs } from "../../../../tests/_needs.ts";
@@ -46,10 +46,9 @@ describe("salvage()", needs("read", "write"), () => {
 
   /** Writes one batch for each record, and flips a bit in that of `damaged`. Returns the size. */
   function write(path, records, { damaged, logBytes = 0, format = 2 } = {}) {
-    const encoder = new BodyEncoder(format);
-    const bodies = records.map((record) => (encoder.add(record), encoder.take()));
-    if (path.includes("snapshot-")) bodies.push(encodeHeader(format, 0));
-    let bytes = encodeBatch(encodeHeader(format, logBytes), 0);
+    const bodies = records.map((record) => bodyIn(format, [record]));
+    if (path.includes("snapshot-")) bodies.push(headerIn(format, 0));
+    let bytes = encodeBatch(headerIn(format, logBytes), 0);
     for (const [i, body] of bodies.entries()) {
       bytes = Buffer.concat([bytes, encodeBatch(body, bytes.length)]);
       if (damaged !== undefined && records[i] === damaged) bytes[bytes.length - 1] ^= 1;

@@ -8,7 +8,7 @@ import { operation, REFUSED } from "../operation.ts";
 
 const KEY = "s\0key";
 const DOWN = { step: () => undefined };
-const ASSIGNMENT = { epoch: 9, minInSync: 1, comparesLogs: true };
+const ASSIGNMENT = { epoch: 9, minInSync: 1 };
 
 /** A log of epoch 1, in which each change writes its position. */
 function running(length, committed = length, padding = "") {

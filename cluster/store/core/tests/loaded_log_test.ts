@@ -27,7 +27,6 @@ function replicate(leader, followerLog, fields = {}) {
     lagging: [],
     down: [],
     minInSync: 1,
-    comparesLogs: true,
     ...fields,
   };
   const [effects, proposals] = [[], new Set()];
@@ -80,9 +79,8 @@ describe("a leader that has loaded its log from disk", () => {
     assertEquals(replicate({ ...LOADED, log: [2, -9] }, { log: [1, 1] }), OVERWRITES);
   });
 
-  it("overwrites writes once it is confirmed, and below protocol level 3", () => {
+  it("overwrites writes once it is confirmed", () => {
     assertEquals(replicate({ ...LOADED, loaded: undefined }, { log: [1, 1] }), OVERWRITES);
-    assertEquals(replicate(LOADED, { log: [1, 1] }, { comparesLogs: false }), OVERWRITES);
   });
 
   it("does not yield to a follower that cannot lead", () => {

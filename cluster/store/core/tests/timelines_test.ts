@@ -22,8 +22,6 @@ function lead(replica, fields = {}, forkVersion = 0) {
     epoch: replica.epoch + 1,
     inSync: ["a"],
     minInSync: 1,
-    comparesLogs: true,
-    comparesHistories: true,
     timelineSource: { processId: `process ${++processes}`, forkVersion },
     ...fields,
   });
@@ -255,7 +253,7 @@ describe("a leader", () => {
     assert(begins(loaded(replica), 5));
   });
 
-  it("begins the first within its epoch, when the level rises", () => {
+  it("begins the first within its epoch, when a member gets a disk", () => {
     const replica = newReplica();
     const leader = lead(replica, { timelineSource: undefined });
     assertEquals(leader.core.history, undefined);
