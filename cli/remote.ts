@@ -13,7 +13,6 @@ import { portsOf, readTextFile } from "./state_dir.ts";
 import { exchange, type ExchangeOptions, type JsonResponse } from "./http.ts";
 import type { Invocation } from "./invocation.ts";
 import { type Encryption, isEncryption } from "../kit/secrets.ts";
-import { assertDenoSupports } from "../kit/runtime_version.ts";
 
 /** The timeout of a read, after which the next member is tried. */
 const READ_TIMEOUT_MS = 10_000;
@@ -52,7 +51,6 @@ export class Remote {
       ),
     );
     const hasTls = Object.keys(this.#tls).length > 0;
-    if (hasTls) assertDenoSupports("connect", "--ca or --cert");
     this.#urls = addresses.map((address) => urlOf(address, hasTls));
   }
 

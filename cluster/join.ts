@@ -24,6 +24,7 @@ import { isSandbox, SANDBOX_REMEDY } from "./start/local/sandbox.ts";
 import { closeOnSignals } from "./start/process/signals.ts";
 import { AddressClaim, DEFAULT_LISTEN } from "./start/local/hot_reload.ts";
 import { loadModule } from "../kit/load_module.ts";
+import { assertSupportedRuntime } from "../kit/runtime_version.ts";
 
 /** Options of `Cluster.join()`, which opens a port of its own. */
 export interface JoinOptions extends Omit<ClusterOptions, "advertiseAddr"> {
@@ -89,8 +90,12 @@ const JOIN_OPTIONS: {
   signal: true,
 };
 
-/** @throws {TypeError} Unless the options are an object with only known names. */
+/**
+ * @throws {TypeError} Unless the options are an object with only known names.
+ * @throws {Error} On a runtime that is too old.
+ */
 export function assertJoinOptions(options: JoinOptions): void {
+  assertSupportedRuntime("create a member");
   if (typeof options !== "object" || options === null) {
     fail("options", "must be an object", options);
   }

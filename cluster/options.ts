@@ -4,7 +4,6 @@
  * @module
  */
 import { hasFeature } from "./coordination/core/features.ts";
-import { assertSupportedRuntime } from "../kit/runtime_version.ts";
 import type { Discovery } from "../discovery/discovery.ts";
 import { memberVariable } from "../kit/environment.ts";
 import { isUnspecified, parseIp, splitHostPort } from "../kit/pure/ip.ts";
@@ -171,7 +170,6 @@ export const MEMBER_OPTIONS: { readonly [Option in keyof Required<ClusterOptions
  * @throws {RangeError} When one is out of range. Every message names the option; nothing was started.
  */
 export function resolveOptions(options: ClusterOptions): ResolvedOptions {
-  assertSupportedRuntime("create a member");
   if (typeof options !== "object" || options === null) {
     fail("options", "must be an object", options);
   }

@@ -65,8 +65,7 @@ export function systemClockOf(
           if (now() < due) arm();
           else fire();
         }, Math.min(Math.max(0, Math.ceil(due - now())), LONGEST_MS));
-        // Early versions of Deno 2 return a number.
-        if (typeof timer === "object") untrack = keepAlive?.add(timer);
+        untrack = keepAlive?.add(timer);
       };
       arm();
       return () => {

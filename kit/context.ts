@@ -6,9 +6,6 @@
  */
 import { AsyncResource } from "node:async_hooks";
 
-/** Before Node 24, `enterWith()` writes to the current resource, so calls must not share one. */
-const STORES_ON_RESOURCE = parseInt(globalThis.process.versions.node) < 24;
-
 /** Jest's `--detectOpenHandles` reports each resource that is still reachable, unless `hasRef()` is false. */
 class Scope extends AsyncResource {
   constructor() {
@@ -26,8 +23,7 @@ export type RunInContext = <T>(code: () => T) => T;
 /** Captures the caller's context, for code that runs later on that caller's behalf. */
 export function captureContext(): RunInContext {
   const scope = new Scope();
-  if (!STORES_ON_RESOURCE) return (code) => scope.runInAsyncScope(code);
-  return (code) => scope.runInAsyncScope(() => new Scope().runInAsyncScope(code));
+  return (code) => scope.runInAsyncScope(code);
 }
 
 /** Runs a function in the context in which the library was loaded, outside any request. */

@@ -11,7 +11,6 @@ import { wordOf } from "./pure/words.ts";
 const modules = /* @__PURE__ */ new Map<string, Promise<unknown>>();
 /** The error, by the name of each module whose latest import failed. */
 const failures = /* @__PURE__ */ new Map<string, unknown>();
-let previous: Promise<unknown> | undefined;
 
 /**
  * Imports a module once for each thread. After a failure, the next call tries again.
@@ -22,11 +21,9 @@ let previous: Promise<unknown> | undefined;
 export function loadModule<T>(name: string, load: () => Promise<T>): Promise<T> {
   const known = modules.get(name);
   if (known !== undefined) return known as Promise<T>;
-  // Deno 2.8.0 fails concurrent imports that need the same `node:` module.
-  const isSerial = globalThis.process?.versions?.["deno"] === "2.8.0";
-  const loading = isSerial && previous !== undefined ? previous.then(load) : load();
+  const loading = load();
   modules.set(name, loading);
-  previous = loading.then(() => failures.delete(name), (error) => {
+  loading.then(() => failures.delete(name), (error) => {
     modules.delete(name);
     failures.set(name, error);
   });

@@ -1,35 +1,27 @@
 // @ts-nocheck: test code
 import { assertThrows } from "@std/assert";
 import { it } from "node:test";
-import { assertDenoSupports, assertSupportedRuntime } from "./runtime_version.ts";
+import { assertSupportedRuntime } from "./runtime_version.ts";
 
-it("names the required version of a runtime that is too old", () => {
-  for (
-    const [name, old, ...supported] of [["Deno", "2.5.6", "2.6", "2.10", "3.0"], [
-      "Bun",
-      "1.3.9",
-      "1.4",
-    ], ["Node", "22.2.0", "26", "22.3", "24.0"]]
-  ) {
-    const check = (version) =>
-      assertSupportedRuntime("run", { node: "20.0.0", [name.toLowerCase()]: version });
-    assertThrows(() => check(old), Error, `needs ${name} ${supported[0]} or later`);
-    for (const version of supported) check(`${version}.0`);
-  }
-  assertSupportedRuntime("run", {}); // a browser
-});
+const RUNTIMES = [
+  ["Deno", "2.9.6", ["2.8.0", "2.9.5+1a2b3c4"], ["2.9.6", "2.9.10", "2.10.0", "3.0.0-rc.1"]],
+  ["Bun", "1.5", ["1.4.12"], ["1.5.0", "1.5.0-canary.1", "1.10.0"]],
+  ["Node", "26", ["22.3.0", "25.9.0"], ["26.0.0", "100.0.0"]],
+];
 
-it("refuses a feature on exactly the versions of Deno that break it", () => {
-  for (
-    const [feature, broken, working] of [
-      ["mutual TLS", ["2.5.6", "2.6.20", "2.7.2", "2.7.13+1a2b3c4"], ["2.7.14", "2.8.0", "2.10.0"]],
-      ["PostgreSQL over TLS", ["2.7.12"], ["2.6.0", "2.7.11", "2.7.13", "3.0.0-rc.1"]],
-    ]
-  ) {
-    for (const version of working) assertDenoSupports("run", feature, version);
-    for (const version of broken) {
-      const message = `on Deno ${version}: upgrade to Deno 2.8.1 or later`;
-      assertThrows(() => assertDenoSupports("run", feature, version), Error, message);
+for (const [name, needed, refused, supported] of RUNTIMES) {
+  it(`refuses ${name} before ${needed}, and names both versions`, () => {
+    // The version of Node that Deno and Bun report has no effect.
+    for (const node of ["20.0.0", "26.3.0"]) {
+      const check = (version) =>
+        assertSupportedRuntime("run", { node, [name.toLowerCase()]: version });
+      for (const version of supported) check(version);
+      for (const version of refused) {
+        const message = `needs ${name} ${needed} or later: current version is ${version}`;
+        assertThrows(() => check(version), Error, message);
+      }
     }
-  }
-});
+  });
+}
+
+it("admits a browser", () => assertSupportedRuntime("run", {}));

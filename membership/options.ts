@@ -3,7 +3,6 @@
  *
  * @module
  */
-import { assertSupportedRuntime } from "../kit/runtime_version.ts";
 import { hostPort, isUnspecified, parseIp, splitHostPort } from "../kit/pure/ip.ts";
 import type { Discovery } from "../discovery/discovery.ts";
 import type { DnsResolver } from "../discovery/dns_resolver.ts";
@@ -201,8 +200,6 @@ const knownLimits: {
  * @throws {RangeError} When an option is outside its range. Every message names the option; nothing was started.
  */
 export function resolveNodeOptions(options: NodeOptions): ResolvedNodeOptions {
-  assertSupportedRuntime("create a node");
-
   assertOptions("create a node", options, Object.keys(known));
   const advertiseAddr = checkAdvertiseAddr(options.advertiseAddr);
   const clusterName = text("clusterName", options.clusterName, 0);

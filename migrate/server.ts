@@ -26,7 +26,7 @@ import { NodeConnections } from "../transport/server/node_connections.ts";
 import { Requests } from "../transport/server/requests.ts";
 import { type MigrationHandler, migrationHandler } from "./handler.ts";
 import { ACTION, checkOptions, type MigrationOptions } from "./context.ts";
-import { assertDenoSupports } from "../kit/runtime_version.ts";
+import { assertSupportedRuntime } from "../kit/runtime_version.ts";
 
 /** Options of {@link serveMigration}. */
 export interface ServeMigrationOptions extends MigrationOptions {
@@ -139,6 +139,7 @@ function http2Server(
   tls: ServerTlsOptions | undefined,
   connections: NodeConnections,
 ): Server {
+  assertSupportedRuntime("listen");
   const settings = { initialWindowSize: WINDOW_BYTES, maxConcurrentStreams: 100 };
   const http2 = createHttp2Server({ settings, maxSessionMemory: 256 }, handler);
   http2.on("session", connections.addSession);
@@ -147,7 +148,6 @@ function http2Server(
   http2.on("session", (session) => session.setLocalWindowSize(4 * WINDOW_BYTES));
   const serve = (socket: Socket) => http2.emit("connection", socket);
   if (tls === undefined) return createServer(serve);
-  assertDenoSupports("listen", tls.requestClientCert ? "mutual TLS" : "a TLS server");
   const certificates = new ServerCertificates(tls);
   const server = createTlsServer(
     { ALPNProtocols: ["h2"], ...credentialsOf(certificates.current), ...clientCertOptions(tls) },

@@ -4,7 +4,7 @@
  * @module
  */
 import process from "node:process";
-import { OLDEST_RUNTIMES, REQUIRED_NODE } from "../kit/runtime_version.ts";
+import { OLDEST_RUNTIMES } from "../kit/runtime_version.ts";
 import { runtimePackages } from "./runtime_packages.ts";
 import { rootFolder, runtime, type RuntimeName } from "./runtimes.ts";
 
@@ -14,7 +14,7 @@ export interface Steps {
   project(name: string, files: Readonly<Record<string, string>>): Promise<string>;
 }
 
-const TOO_OLD = { Deno: "2.5.6", Bun: "1.2.0", Node: "22.2.0" } as const;
+const TOO_OLD = { Deno: "2.8.0", Bun: "1.4.0", Node: "24.0.0" } as const;
 
 /** Runs the tarball on the oldest runtimes, and in servers that need special care. */
 export async function withOtherHosts({ step, project }: Steps, tarball: string): Promise<void> {
@@ -32,12 +32,10 @@ export async function withOtherHosts({ step, project }: Steps, tarball: string):
       name.toLowerCase() as RuntimeName,
       process,
     )[0]!;
-    const oldest = OLDEST_RUNTIMES[name];
-    const required = name === "Node" ? REQUIRED_NODE : oldest;
     for (
       const [version, program, expected] of [
-        [`${oldest}.0`, "mounted.mjs", "it works"],
-        [TOO_OLD[name], "refused.mjs", `needs ${name} ${required} or later`],
+        [OLDEST_RUNTIMES[name], "mounted.mjs", "it works"],
+        [TOO_OLD[name], "refused.mjs", `or later: current version is ${TOO_OLD[name]}`],
       ] as const
     ) {
       const home = await project(`${name} ${version}`, {});

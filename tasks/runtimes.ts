@@ -6,6 +6,7 @@
  */
 import process from "node:process";
 import { fileURLToPath } from "node:url";
+import { isOlder, OLDEST_RUNTIMES } from "../kit/runtime_version.ts";
 import { commandFor } from "../tests/support/program.ts";
 import { runtimePackages } from "./runtime_packages.ts";
 
@@ -15,16 +16,13 @@ export type RuntimeName = typeof RUNTIMES[number];
 
 const root = fileURLToPath(new URL("..", import.meta.url));
 
-/** The oldest versions that run the sources and the tests. */
-const OLDEST = { bun: [1, 4], node: [26, 0] } as const;
-
 /**
  * The last version of Deno that contains the publisher. Later ones download the latest release of a
  * separate program, so a rehearsal could differ from the release, and fails on a mirror without it.
  */
 const PUBLISHING_DENO = "2.9.9";
 
-async function versionOf(command: string): Promise<readonly [number, number] | undefined> {
+async function versionOf(command: string): Promise<string | undefined> {
   try {
     const { success, stdout } = await new Deno.Command(command, {
       args: ["--version"],
@@ -32,19 +30,14 @@ async function versionOf(command: string): Promise<readonly [number, number] | u
       stderr: "null",
     }).output();
     if (!success) return undefined;
-    const found = /(\d+)\.(\d+)/.exec(new TextDecoder().decode(stdout));
-    return found ? [Number(found[1]), Number(found[2])] : undefined;
+    return /\d+\.\d+\.\d+/.exec(new TextDecoder().decode(stdout))?.[0];
   } catch {
     return undefined;
   }
 }
 
-function isRecent(
-  version: readonly [number, number] | undefined,
-  oldest: readonly [number, number],
-) {
-  return version !== undefined &&
-    (version[0] > oldest[0] || (version[0] === oldest[0] && version[1] >= oldest[1]));
+function isRecent(version: string | undefined, oldest: string): boolean {
+  return version !== undefined && !isOlder(version, oldest);
 }
 
 /** Runs a command with inherited output, and returns its exit code. */
@@ -111,7 +104,7 @@ export async function publishingDeno(): Promise<string> {
 /** Returns the path of a supported version of a runtime, installing it if necessary. */
 export async function runtime(name: RuntimeName): Promise<string> {
   if (name === "deno") return Deno.execPath();
-  const oldest = OLDEST[name];
+  const oldest = OLDEST_RUNTIMES[name === "bun" ? "Bun" : "Node"];
   if (isRecent(await versionOf(name), oldest)) return name;
   for (const { name: packageName, major, executable } of runtimePackages(name, process)) {
     const path = `${root}.runtimes/node_modules/${packageName}/${executable}`;
@@ -120,7 +113,7 @@ export async function runtime(name: RuntimeName): Promise<string> {
     if (isRecent(await versionOf(path), oldest)) return path;
   }
   throw new Error(
-    `Cannot find ${name} ≥ ${oldest.join(".")}: not on PATH and not installable from npm`,
+    `Cannot find ${name} ≥ ${oldest}: not on PATH and not installable from npm`,
   );
 }
 

@@ -44,8 +44,10 @@ describe("rootFolder", needs("read", "write", "env"), () => {
     try {
       mkdirSync(join(folder, "tasks"));
       mkdirSync(join(folder, "tests", "support"), { recursive: true });
+      mkdirSync(join(folder, "kit"));
       const copy = join(folder, "tasks", "runtimes.ts");
-      for (const file of ["runtimes.ts", "runtime_packages.ts", "../tests/support/program.ts"]) {
+      const imported = ["../kit/runtime_version.ts", "../tests/support/program.ts"];
+      for (const file of ["runtimes.ts", "runtime_packages.ts", ...imported]) {
         copyFileSync(fileURLToPath(new URL(file, import.meta.url)), join(folder, "tasks", file));
       }
       const { rootFolder } = await import(pathToFileURL(copy).href);

@@ -4,6 +4,7 @@
  * @module
  */
 import type { Hono as App } from "hono";
+import { assertSupportedRuntime } from "../kit/runtime_version.ts";
 import { type Counters, counters } from "./_counters.ts";
 import { type DialScope, OutboundConns } from "./conn/outbound_conns.ts";
 import { framed } from "./conn/framed.ts";
@@ -83,8 +84,10 @@ export interface Http2Transport extends Transport {
  *
  * @throws {RangeError} When an option is out of range.
  * @throws {TypeError} When an option is unknown, or a key or certificate is invalid.
+ * @throws {Error} On a runtime that is too old.
  */
 export function http2(options: Http2Options = {}): Http2Transport {
+  assertSupportedRuntime("create a transport");
   return new Http2({
     ...resolveHttp2Options(options),
     keepAlive: Reflect.get(options, KEEP_ALIVE),

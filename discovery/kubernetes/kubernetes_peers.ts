@@ -11,7 +11,7 @@ import { reported, untilAborted } from "../_outcome.ts";
 import type { Discovery } from "../discovery.ts";
 import { podsOf } from "./core/slices.ts";
 import { Informer } from "./informer.ts";
-import { assertDenoSupports } from "../../kit/runtime_version.ts";
+import { assertSupportedRuntime } from "../../kit/runtime_version.ts";
 
 /** Options of {@link kubernetesPeers}. */
 export interface KubernetesPeersOptions {
@@ -67,7 +67,7 @@ const KNOWN = [
  *
  * @throws {TypeError} When an option is missing or unknown, or outside of a pod without `apiServer`.
  * @throws {RangeError} When a name is not valid in Kubernetes, or `port` or `family` is out of range.
- * @throws {Error} On Deno before 2.7.13.
+ * @throws {Error} On a runtime that is too old.
  *
  * @example Usage
  * ```ts
@@ -81,7 +81,7 @@ const KNOWN = [
  */
 export function kubernetesPeers(options: KubernetesPeersOptions): KubernetesPeers {
   checkOptions(options, KNOWN);
-  assertDenoSupports("discover peers", "kubernetesPeers()");
+  assertSupportedRuntime("discover peers");
   const { service, port, portName, namespace, clock = systemClock() } = options;
   checkLabel("service", service);
   if (namespace !== undefined) checkLabel("namespace", namespace);

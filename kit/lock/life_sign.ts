@@ -156,7 +156,7 @@ function isLocked(path: string): boolean {
   }
 }
 
-/** Loaded lazily, since it takes memory, and some versions of Node print a warning. */
+/** Loaded lazily, since it takes memory. */
 function database(path: string, readOnly: boolean) {
   const sqlite = process.getBuiltinModule("node:sqlite");
   if (sqlite === undefined) throw new Error("this runtime has no SQLite");

@@ -25,7 +25,7 @@ const V4 = /^(?:(?:25[0-5]|2[0-4]\d|1\d\d|[1-9]?\d)(?:\.(?!$)|$)){4}$/;
  */
 function familyOf(text: string): 0 | 4 | 6 {
   if (V4.test(text)) return 4;
-  // The URL parser of Bun 1.4.5 accepts an extra trailing colon.
+  // The URL parser of Bun 1.5.0 accepts an extra trailing colon.
   return /^[\da-f:.]*(?:[\da-f]|::)$/i.test(text) && URL.canParse(`http://[${text}]`) ? 6 : 0;
 }
 

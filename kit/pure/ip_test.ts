@@ -43,7 +43,7 @@ describe("parseIp()", () => {
       .chain((parts) => word.map((last) => parts.flat().join("") + last));
     const text = fc.oneof(mixed, fc.ipV4(), fc.ipV6(), fc.string({ maxLength: 12 }))
       .filter((text) => !/[%[\]]/.test(text))
-      // URLs of Bun 1.4.5 refuse `0::0:0:0:1.2.3.4`.
+      // URLs of Bun 1.5.0 refuse `0::0:0:0:1.2.3.4`.
       .filter((text) => !("Bun" in globalThis && /:.*\./.test(text)));
     await fc.assert(
       fc.property(text, (text) => {

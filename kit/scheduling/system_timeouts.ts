@@ -30,8 +30,3 @@ export function handshakeTimeout(limitMs: number, act: () => void): () => void {
   let timer = timeout(limitMs, () => wait(performance.now() - dueMs < LATE_MS ? 0 : GRACE_TURNS));
   return () => clearTimeout(timer);
 }
-
-/** Lets the process exit while a timer is pending. Early versions of Deno 2 return a number, which cannot. */
-export function unref(timer: ReturnType<typeof setTimeout> | undefined): void {
-  (timer as { unref?: () => void } | undefined)?.unref?.();
-}

@@ -3,7 +3,6 @@
  *
  * @module
  */
-import { assertSupportedRuntime } from "../../kit/runtime_version.ts";
 import { splitHostPort } from "../../kit/pure/ip.ts";
 import { type Clock, systemClock } from "../../kit/clock.ts";
 import { cryptoRandom } from "../../kit/random.ts";
@@ -308,7 +307,6 @@ export function resolveRaftNodeOptions<Result>(
   options: RaftNodeOptions<Result>,
   defer: (callback: () => void) => void,
 ): ResolvedRaftNodeOptions<Result> {
-  assertSupportedRuntime("open a node");
   assertKnown("open a node", options, [...OTHERS, ...Object.keys(NUMBERS)]);
   const bytes = new TextEncoder().encode(options.id).length;
   if (bytes < 1 || bytes > 255) {

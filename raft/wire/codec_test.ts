@@ -6,7 +6,7 @@ import { fuzzInput } from "../../gossip/swim/wire/_harness_fuzz.ts";
 import type { Entry } from "../core/entry.ts";
 import type { AppendMessage, Message } from "../core/message.ts";
 import { entriesAfter, frameOf, MESSAGES, raftTargets, wireBytes } from "./_harness_fuzz.ts";
-import { crc32, scriptedCrc32 } from "../../kit/machine_crc32.ts";
+import { crc32 } from "../../kit/machine_crc32.ts";
 import { DecodeError } from "./decode_error.ts";
 import { EntriesEncoder } from "./entries_codec.ts";
 import { FrameAssembler } from "./frame.ts";
@@ -25,12 +25,10 @@ const route = { from: "a", to: "b" };
 const term = fc.oneof(fc.nat(9), fc.constantFrom(2 ** 32 - 1, 2 ** 32, 2 ** 53 - 1));
 
 describe("raft frames", () => {
-  it("use an incremental CRC-32/IEEE, with or without zlib", () => {
+  it("use an incremental CRC-32/IEEE", () => {
     const bytes = new TextEncoder().encode("123456789");
     assertEquals(crc32(bytes), 0xcbf43926);
-    assertEquals(scriptedCrc32(bytes), 0xcbf43926);
     assertEquals(crc32(bytes.subarray(4), crc32(bytes.subarray(0, 4))), 0xcbf43926);
-    assertEquals(scriptedCrc32(bytes.subarray(4), scriptedCrc32(bytes.subarray(0, 4))), 0xcbf43926);
   });
 
   it("have the documented layout", () => {

@@ -1,4 +1,4 @@
-// For `tools:check oldest old-runtimes`: tries the features that some versions of Deno break.
+// For `tools:check oldest old-runtimes`: tries the features that depend on a runtime's `node:tls` and `node:https`.
 import process from "node:process";
 import { Cluster, etcd, listen, postgres } from "@ck/cluster";
 import { createClient } from "@ck/cluster/client";
@@ -30,7 +30,6 @@ const features = {
   },
   kubernetes: () => kubernetesPeers({ service: "app", port: 1, ...kubernetes }).discover(),
 };
-// They start together, since Deno 2.8.0 fails concurrent imports.
 const outcomes = await Promise.all(
   Object.entries(features).map(async ([name, run]) => {
     try {

@@ -5,15 +5,14 @@ import { Cluster, listen } from "../../mod.ts";
 import { startEtcd } from "../../cluster/coordination/etcd/client/_harness.ts";
 import { startPostgres } from "../../cluster/coordination/postgres/_harness.ts";
 import { FakeApiServer, list, slice } from "../../discovery/kubernetes/_harness.ts";
-import { RECOMMENDED_DENO } from "../../kit/runtime_version.ts";
 import { pem, pemPath, STRANGERS, tlsClient } from "../../transport/tls/_harness.ts";
 import type { Project } from "./project.ts";
 
-/** A runtime's command, and the features of `features.mjs` that it must refuse. */
-export type FeatureRun = readonly [command: readonly string[], refused: readonly string[]];
-
-/** Each feature works against its server, or names the version of Deno that it needs. Mutual TLS refuses strangers. */
-export async function checkFeatures(project: Project, runs: readonly FeatureRun[]): Promise<void> {
+/** With each runtime's command, each feature works against its server. Mutual TLS refuses strangers. */
+export async function checkFeatures(
+  project: Project,
+  commands: readonly (readonly string[])[],
+): Promise<void> {
   project.copyTestdata("features.mjs");
   const files = { ca: pemPath("ca"), cert: pemPath("node"), key: pemPath("node-key") };
   await using etcd = await startEtcd({ tls: files });
@@ -44,17 +43,13 @@ export async function checkFeatures(project: Project, runs: readonly FeatureRun[
     }`,
     kubernetes: { apiServer: `127.0.0.1:${api.port}`, accountDir: api.accountDir },
   };
-  for (const [command, refused] of runs) {
+  for (const command of commands) {
     await using first = await serveApi(0);
     const SERVERS = JSON.stringify({ ...servers, api: first.addr });
     const program = project.start([...command, "features.mjs"], { SERVERS });
     const line = await program.waitFor("outcomes", () => /outcomes (.*)\n/.exec(program.out)?.[1]);
     for (const [name, outcome] of Object.entries<string>(JSON.parse(line))) {
       const label = `${name} on ${command[0]}: ${outcome}`;
-      if (refused.includes(name)) {
-        assertStringIncludes(outcome, `Deno ${RECOMMENDED_DENO} or later`, label);
-        continue;
-      }
       assertMatch(outcome, /^127\.0\.0\.1:\d+$/, label);
       if (name === "member" || name === "listen") await assertMutual(outcome, label);
     }
@@ -66,6 +61,23 @@ export async function checkFeatures(project: Project, runs: readonly FeatureRun[
       throw new Error(`The client on ${command[0]} did not reconnect: ${program.out}`);
     });
     await program.end();
+  }
+}
+
+/** On a runtime that is too old, all that opens sockets fails with `refusal`, and nothing else does. */
+export async function checkRefusals(
+  project: Project,
+  command: readonly string[],
+  refusal: string,
+): Promise<void> {
+  project.copyTestdata("refusals.mjs");
+  const output = await project.run([...command, "refusals.mjs"]);
+  const { withSockets, without } = JSON.parse(/outcomes (.*)/.exec(output)![1]!);
+  for (const [name, outcome] of Object.entries<string>(withSockets)) {
+    assertStringIncludes(outcome, refusal, name);
+  }
+  for (const [name, outcome] of Object.entries<string>(without)) {
+    assertEquals(outcome, "works", name);
   }
 }
 

@@ -10,44 +10,34 @@ import type { Program } from "../../tests/support/program.ts";
 import { type RuntimePackage, runtimePackages } from "../runtime_packages.ts";
 import { rootFolder, runtime, type RuntimeName, RUNTIMES } from "../runtimes.ts";
 import type { Project } from "./project.ts";
-import { checkFeatures, type FeatureRun } from "./features.ts";
+import { checkFeatures, checkRefusals } from "./features.ts";
 
 /** The package of each oldest runtime for this machine. */
 export const OLDEST_PACKAGES: readonly (RuntimePackage & { readonly specifier: string })[] = Object
   .entries(OLDEST_RUNTIMES).flatMap(([title, version]) =>
     runtimePackages(title.toLowerCase() as RuntimeName, process).slice(0, 1)
-      .map((one) => ({ ...one, specifier: `${one.name}@${version}.0` }))
+      .map((one) => ({ ...one, specifier: `${one.name}@${version}` }))
   );
 
-const REFUSED_ON_OLDEST_DENO = ["member", "listen", "etcd", "kubernetes"];
-/** The later versions of Deno at which a feature changes, and the features that each refuses. */
-const REFUSED_BY_DENO = {
-  "2.7.12": [...REFUSED_ON_OLDEST_DENO, "postgres"],
-  "2.7.13": ["member", "listen"],
-  "2.7.14": [],
-  "2.8.0": [],
-  "2.8.1": [],
-};
-
-/** The packages of those versions, each under an alias. */
-export const OLD_DENO_PACKAGES: readonly string[] = Object.keys(REFUSED_BY_DENO).map((version) =>
-  `deno-${version}@npm:${OLDEST_PACKAGES[0]?.name}@${version}`
-);
+/** On this version of Deno, `node:tls` reports a client without a certificate as authorized. */
+const OLD_DENO = "2.8.0";
+/** Its package, under an alias. */
+export const OLD_DENO_PACKAGE: string = `old-deno@npm:${OLDEST_PACKAGES[0]?.name}@${OLD_DENO}`;
 
 function commandOf({ folder }: Project, { name, executable }: RuntimePackage): readonly string[] {
   const path = `${folder}/node_modules/${name}/${executable}`;
   return executable.startsWith("deno") ? [path, "run", "-A"] : [path];
 }
 
-/** The features that `oldest` tries on Deno, on the other oldest runtimes and on later versions of Deno. */
+/** The features that `oldest` tries on Deno work on the oldest Bun and Node. An older Deno refuses each. */
 export async function oldRuntimes(project: Project): Promise<void> {
   const [deno, ...others] = OLDEST_PACKAGES;
-  await checkFeatures(project, [
-    ...Object.entries(REFUSED_BY_DENO).map((
-      [version, refused],
-    ): FeatureRun => [commandOf(project, { ...deno!, name: `deno-${version}` }), refused]),
-    ...others.map((one): FeatureRun => [commandOf(project, one), []]),
-  ]);
+  await checkFeatures(project, others.map((one) => commandOf(project, one)));
+  await checkRefusals(
+    project,
+    commandOf(project, { ...deno!, name: "old-deno" }),
+    `needs Deno ${OLDEST_RUNTIMES.Deno} or later: current version is ${OLD_DENO}`,
+  );
 }
 
 /** On each oldest runtime, members start, hand off on a signal, and replace a killed leader. Deno also tries TLS, etcd, Kubernetes and PostgreSQL. */
@@ -57,7 +47,7 @@ export async function oldest(project: Project): Promise<void> {
   for (const one of OLDEST_PACKAGES) {
     await survivesAndHandsOff(project, [...commandOf(project, one), "oldest.mjs"]);
   }
-  await checkFeatures(project, [[commandOf(project, OLDEST_PACKAGES[0]!), REFUSED_ON_OLDEST_DENO]]);
+  await checkFeatures(project, [commandOf(project, OLDEST_PACKAGES[0]!)]);
 }
 
 async function survivesAndHandsOff(project: Project, command: readonly string[]): Promise<void> {

@@ -13,13 +13,7 @@ import { bundles, logs, oldNode, packageShape, signals, tests, typescript } from
 import { betterAuth, flexible } from "./limiters.ts";
 import { manualExamples, manualPrograms } from "./manual.ts";
 import { nestBullmq, nestThrottler } from "./nest.ts";
-import {
-  OLD_DENO_PACKAGES,
-  oldest,
-  OLDEST_PACKAGES,
-  oldRuntimes,
-  websockets,
-} from "./platforms.ts";
+import { OLD_DENO_PACKAGE, oldest, OLDEST_PACKAGES, oldRuntimes, websockets } from "./platforms.ts";
 import type { Project } from "./project.ts";
 import { next, nitro, pm2, tutorial } from "./servers.ts";
 import { denoCompile, threadBundles, threadPrograms, threadSources } from "./thread.ts";
@@ -127,7 +121,7 @@ export const RECIPES: Readonly<
     "unstorage@1",
   ],
   oldest: [oldest, ...OLDEST],
-  "old-runtimes": [oldRuntimes, ...OLDEST, ...OLD_DENO_PACKAGES],
+  "old-runtimes": [oldRuntimes, ...OLDEST, OLD_DENO_PACKAGE],
   reinstall: [reinstall, "bullmq@6"],
   websockets: [websockets, "@hono/node-server@2", "ws@8"],
   "manual-examples": [manualExamples],

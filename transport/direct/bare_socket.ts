@@ -9,7 +9,6 @@
  */
 import { Buffer } from "node:buffer";
 import type { Socket } from "node:net";
-import { isBrokenOnDeno } from "../../kit/runtime_version.ts";
 
 const READ_BYTES = 64 * 1024;
 const REPLACEABLE = ["write", "_write", "_writeGeneric", "push", "_read"];
@@ -45,7 +44,7 @@ export class BareSocket {
     onRead: (bytes: Uint8Array) => void,
     onDrain: () => void,
   ): BareSocket | undefined {
-    if ("Bun" in globalThis || isBrokenOnDeno("reading into a buffer")) return undefined;
+    if ("Bun" in globalThis) return undefined;
     // Mocks such as nock replace these methods, and pass the traffic through a second socket.
     if (REPLACEABLE.some((name) => Object.hasOwn(socket, name))) return undefined;
     const internals = socket as unknown as Internals;

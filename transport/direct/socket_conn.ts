@@ -1,5 +1,4 @@
 import type { Socket } from "node:net";
-import { unref } from "../../kit/scheduling/system_timeouts.ts";
 import { type ConsumableConn, type Consumer, WRITTEN } from "../conn/consume.ts";
 import { Inbox } from "../conn/inbox.ts";
 import { DATA, encodeRecord, PADDING, PROGRESS, RecordReader } from "../conn/records.ts";
@@ -158,7 +157,7 @@ export class SocketConn implements ConsumableConn {
       this.#watch?.received();
       this.#acknowledge();
     }, ACK_DELAY_MS);
-    unref(this.#whilePaused);
+    this.#whilePaused.unref();
   }
 
   #resume(): void {

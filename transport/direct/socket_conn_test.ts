@@ -5,7 +5,6 @@ import { once } from "node:events";
 import { connect, createServer } from "node:net";
 import { describe, it } from "node:test";
 import { setImmediate as nextTurn } from "node:timers/promises";
-import { isBrokenOnDeno } from "../../kit/runtime_version.ts";
 import { needs } from "../../tests/_needs.ts";
 import { WRITTEN } from "../conn/consume.ts";
 import { ConnResetError } from "../transport.ts";
@@ -51,9 +50,7 @@ async function readAll(conn) {
 }
 
 describe("a socket's connection", needs("net"), () => {
-  it("passes by the streams of Deno and Node", {
-    skip: "Bun" in globalThis || isBrokenOnDeno("reading into a buffer"),
-  }, async () => {
+  it("passes by the streams of Deno and Node", { skip: "Bun" in globalThis }, async () => {
     using sockets = await socketPair();
     const [one, other] = sockets.map(connOf);
     const used = [];

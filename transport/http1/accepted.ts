@@ -1,5 +1,4 @@
 import type { Context } from "hono";
-import { unref } from "../../kit/scheduling/system_timeouts.ts";
 import type { Counters } from "../_counters.ts";
 import { remoteAddrOf } from "../http2/http_version.ts";
 import { CONTENT_TYPE } from "../http2/protocol.ts";
@@ -40,7 +39,7 @@ export class Accepted {
   constructor(c: Context, counters: Counters, onRelease: () => void) {
     const beat = () => this.#send(Uint8Array.of(PADDING));
     const heartbeat = setInterval(beat, HEARTBEAT_MS);
-    unref(heartbeat);
+    heartbeat.unref();
     this.conn = new RecordConn(remoteAddrOf(c.req.raw, c.env), {
       send: (record) => this.#send(record),
       flushed: () => Promise.resolve(),
@@ -138,7 +137,7 @@ export class Accepted {
       this.#ackTimer = undefined;
       if (this.#isAckDue) this.#send(Uint8Array.of(PADDING));
     }, ACK_DELAY_MS);
-    unref(this.#ackTimer);
+    this.#ackTimer.unref();
   }
 
   #send(record: Uint8Array): void {

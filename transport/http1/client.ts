@@ -1,6 +1,6 @@
 import { systemClock } from "../../kit/clock.ts";
 import { hasSlowTurns } from "../../kit/scheduling/next_turn.ts";
-import { timeout, unref } from "../../kit/scheduling/system_timeouts.ts";
+import { timeout } from "../../kit/scheduling/system_timeouts.ts";
 import { connectorFor } from "../conn/connector.ts";
 import { nativeSocket } from "../conn/light_socket.ts";
 import type { Counters } from "../_counters.ts";
@@ -101,7 +101,7 @@ export class Http1Client {
         if (!hasReceived) return conn!.disconnect(timeoutError(to, silenceMs));
         hasReceived = false;
         timer = timeout(silenceMs, checkSilence);
-        unref(timer);
+        timer.unref();
       };
       const stop = () => {
         signal.removeEventListener("abort", abort);

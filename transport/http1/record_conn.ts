@@ -1,4 +1,3 @@
-import { unref } from "../../kit/scheduling/system_timeouts.ts";
 import { Queue } from "../../kit/pure/queue.ts";
 import type { Counters } from "../_counters.ts";
 import { Inbox } from "../conn/inbox.ts";
@@ -173,7 +172,7 @@ export class RecordConn implements Conn {
   #restartLinger(): void {
     clearTimeout(this.#linger);
     this.#linger = setTimeout(() => this.disconnect(), LINGER_MS);
-    unref(this.#linger);
+    this.#linger.unref();
   }
 
   #failWriters(): void {

@@ -5,7 +5,7 @@
  * @module
  */
 import { Buffer } from "node:buffer";
-import { handshakeTimeout, timeout, unref } from "../../kit/scheduling/system_timeouts.ts";
+import { handshakeTimeout, timeout } from "../../kit/scheduling/system_timeouts.ts";
 import type { LightSocket } from "../conn/light_socket.ts";
 import { connectFailure, timeoutError } from "../http2/connect_failure.ts";
 import { sameCredentials } from "../tls/credentials.ts";
@@ -107,7 +107,7 @@ export class SocketPool {
     });
     watch.sent();
     const timer = timeout(timeoutMs, () => finish(timeoutError(to, timeoutMs)));
-    unref(timer);
+    timer.unref();
     socket.ref();
     const untrack = this.#options.keepAlive?.add(socket);
     const parser = new ResponseParser({
@@ -203,7 +203,7 @@ export class SocketPool {
       if (idle.length === 0) this.#idle.delete(to);
     }
     this.#sweeper = this.#idle.size > 0 ? setTimeout(() => this.#sweep(), 1_000) : undefined;
-    unref(this.#sweeper);
+    this.#sweeper?.unref();
   }
 }
 

@@ -275,7 +275,7 @@ function receiveFromNode(stream: ServerHttp2Stream, receiver: PacketReceiver): P
       hasResponded = true;
       clearTimeout(timer);
       respond(stream, status, true);
-      // Deferred, or Node 22 would send the reset without the response.
+      // Deferred, or Node would send the reset without the response.
       if (status !== 200) setTimeout(() => stream.close(0), 0);
       resolve(status);
     };

@@ -3,7 +3,6 @@
  *
  * @module
  */
-import { unref } from "../../kit/scheduling/system_timeouts.ts";
 import { Inbox } from "../conn/inbox.ts";
 import { type Conn, ConnResetError } from "../transport.ts";
 
@@ -206,7 +205,7 @@ export class FetchConn implements Conn {
         // An unfinished or unread body would leak the socket (Deno 2.9.6).
         this.#controller.error(new ConnResetError("The stream has closed"));
       }, clean ? RELEASE_MS : 0);
-      unref(timer);
+      timer.unref();
     }
     if (!this.#requestDone) this.#request?.cancel().catch(() => {});
     onClosed(!clean);

@@ -4,7 +4,6 @@
  * @module
  */
 import { abortable } from "@std/async";
-import { unref } from "../../kit/scheduling/system_timeouts.ts";
 import type { LivenessMonitor } from "../liveness/monitor.ts";
 import { UnreachableError } from "../transport.ts";
 import type { Client, Link } from "./client.ts";
@@ -184,7 +183,7 @@ export class SessionPool {
     const { idleTimeoutMs, pingAfterMs } = this.#options;
     const everyMs = Math.min(15_000, Math.max(10, Math.min(idleTimeoutMs, pingAfterMs) / 4));
     this.#reaper = setInterval(() => this.#reap(performance.now()), everyMs);
-    unref(this.#reaper);
+    this.#reaper.unref();
   }
 
   #stopReaping(): void {

@@ -2,7 +2,6 @@ import type { Socket } from "node:net";
 import type { Clock } from "../../kit/clock.ts";
 import { detached } from "../../kit/context.ts";
 import { REAL_TIMERS } from "../../kit/real_timers.ts";
-import { unref } from "../../kit/scheduling/system_timeouts.ts";
 import type { ClientTlsOptions } from "../http2/options.ts";
 import { CONNECT_TIMEOUT_MS, mayBeRefused } from "../http2/connect_failure.ts";
 import { PING_PATH } from "../http2/protocol.ts";
@@ -20,7 +19,7 @@ const BACKGROUND_CLOCK: Clock = {
   now: () => performance.now(),
   setTimer(afterMs, fire) {
     const timer = detached(() => REAL_TIMERS.setTimeout(fire, afterMs));
-    unref(timer);
+    timer.unref();
     return () => REAL_TIMERS.clearTimeout(timer);
   },
 };

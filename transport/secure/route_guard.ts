@@ -73,7 +73,7 @@ export class RouteGuard {
 function hasVerifiedClient(request: Request, env: unknown): boolean {
   if (verifiedRequests.has(request)) return true;
   const socket = isNodeEnv(env) ? env.incoming.socket as TLSSocket | undefined : undefined;
-  // Up to Deno 2.8.0, `authorized` is true without a certificate.
+  // On Node 26.0.0, `authorized` is true for a resumed session without a certificate.
   return socket?.authorized === true && socket.getPeerCertificate()?.raw !== undefined;
 }
 

@@ -21,7 +21,7 @@ import { createListener } from "./listener.ts";
 import { openListeners, Requests } from "./requests.ts";
 import { verifiedRequests } from "../secure/route_guard.ts";
 import { defaultLogger, notify } from "../../kit/logger.ts";
-import { assertDenoSupports } from "../../kit/runtime_version.ts";
+import { assertSupportedRuntime } from "../../kit/runtime_version.ts";
 import { loadModule } from "../../kit/load_module.ts";
 
 export type { Listener, ListenOptions, ServerTlsOptions, ShutdownOptions } from "./listen_types.ts";
@@ -109,11 +109,10 @@ const KNOWN: readonly string[] = [
 ];
 
 function check(options: ListenOptions): void {
+  assertSupportedRuntime("listen");
   assertKnown("listen", options, KNOWN);
   assertLimits(options);
   checkWebsocket(options);
-  const { tls } = options;
-  if (tls) assertDenoSupports("listen", tls.requestClientCert ? "mutual TLS" : "a TLS server");
   const kind = typeof options.fetch;
   if (kind === "function") return;
   throw new TypeError(

@@ -55,7 +55,7 @@ export function diagnose(
 export function refusalOf(socket: TLSSocket, ca: string | undefined): Error | undefined {
   const from = hostPort(socket.remoteAddress ?? "unknown", socket.remotePort ?? 0);
   const raw = socket.getPeerCertificate()?.raw as Uint8Array | undefined;
-  // Up to Deno 2.8.0, `authorized` is true without a certificate.
+  // On Node 26.0.0, `authorized` is true for a resumed session without a certificate.
   if (raw === undefined) {
     return Object.assign(new Error(`Cannot admit ${from} as it presented no certificate`), {
       code: "ERR_SSL_PEER_DID_NOT_RETURN_A_CERTIFICATE",

@@ -9,7 +9,6 @@ import { nodeCrypto } from "../../kit/node_crypto.ts";
 import { reportHandshake } from "../server/guard.ts";
 import type { ServerTlsOptions } from "../server/listen_types.ts";
 import type { ClientTlsOptions, TlsCredentials } from "../http2/options.ts";
-import { assertDenoSupports } from "../../kit/runtime_version.ts";
 
 type Kinds<Options> = { readonly [Option in keyof Required<Options>]: string };
 
@@ -163,7 +162,6 @@ function check(where: string, { ca, cert, key }: TlsCredentials): void {
     "a private key",
     () => nodeCrypto().createPrivateKey(key),
   );
-  assertDenoSupports(`use '${where}.cert'`, "a TLS certificate");
   if (!chain[0]!.checkPrivateKey(privateKey)) {
     throw new ValidationError(
       `'${where}.key' must be the key of the first certificate in '${where}.cert'`,

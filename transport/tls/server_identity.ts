@@ -13,8 +13,8 @@ function ipVersionOf(host: string): number {
 }
 
 /**
- * Verifies that a certificate matches a host. Node 22.23.0 to 22.23.1 and 24.17.0 to 24.18.0 fail
- * to match IPv6 addresses (nodejs/node#64144).
+ * Verifies that a certificate matches a host. Some releases of Node 26, such as 26.4.0, fail to
+ * match IPv6 addresses (nodejs/node#64144).
  */
 export function identityFault(host: string, certificate: PeerCertificate): Error | undefined {
   const isNamed = ipVersionOf(host) === 6 &&

@@ -96,7 +96,7 @@ describe(
         for (const socket of sockets) socket.onopen = () => socket.send("hello");
         await all("onmessage");
         const [events] = await Promise.all([all("onclose"), server.close()]);
-        // Node and Bun 1.4 drop the connection.
+        // Node, and Bun with TLS, drop the connection.
         for (const { code } of events) assertMatch(`${code}`, IS_DENO ? /1001/ : /1001|1006/);
       });
     }

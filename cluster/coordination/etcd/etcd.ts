@@ -10,7 +10,6 @@ import { type Coordination, coordination, memberPlaces } from "../coordination.t
 import type { FollowOptions } from "../external/follow.ts";
 import { assertRange } from "../../../kit/pure/arguments.ts";
 import { timingOf } from "../core/timing.ts";
-import { assertDenoSupports } from "../../../kit/runtime_version.ts";
 import { loadModule } from "../../../kit/load_module.ts";
 
 /** Options of {@link etcd}. */
@@ -83,7 +82,6 @@ const STRING_OPTIONS = ["prefix", "username", "password", "dir"] as const;
  *
  * @throws {TypeError} When an option is unknown or of the wrong kind.
  * @throws {RangeError} When a time is out of range.
- * @throws {Error} On Deno before 2.7.13.
  */
 export function etcd(options: EtcdOptions = {}): Coordination {
   assertKnown(
@@ -116,7 +114,6 @@ export function etcd(options: EtcdOptions = {}): Coordination {
   }
   if (tls !== undefined) assertTls(tls);
   assertRange(ACTION, "leaseMs", leaseMs, { type: "number", min: 500, max: 60_000 });
-  assertDenoSupports(ACTION, "etcd()");
   const urls = urlsOf(options);
   const endpoints = [...new Set(urls.map(({ origin }) => origin))];
   const gateway = { endpoints, username, password, tls, timeoutMs: timingOf(leaseMs).etcdCallMs };

@@ -10,7 +10,6 @@ import type { Connector, OpenClient } from "./connector.ts";
 import { ConfigurationError } from "./failures.ts";
 import { hasWireProtocol } from "./pipeline.ts";
 import type { PgClient, PgPool } from "./pool.ts";
-import { assertDenoSupports } from "../../../kit/runtime_version.ts";
 
 /** TCP repeats a lost SYN after one second, and then backs off. A new attempt starts over. */
 const HEDGE_INTERVAL_MS = 2_000;
@@ -77,7 +76,6 @@ class PrivateClient implements OpenClient {
     const { pipeline: _, ...options } = Object.getOwnPropertyDescriptors(pool.options);
     try {
       this.client = new pool.Client(Object.defineProperties({}, options));
-      if (this.client.ssl) assertDenoSupports("connect", "PostgreSQL over TLS");
     } catch (cause) {
       throw new ConfigurationError("pg refuses its options", { cause });
     }

@@ -106,7 +106,7 @@ export function closeOnSignals(
       end();
     }
   };
-  // Neither Deno 2.6 nor a program's own `process.emit()` passes the signal's name.
+  // A program's own `process.emit()` does not pass the signal's name.
   const listeners = SIGNALS.map((signal) => ({ signal, listener: () => onSignal(signal) }));
   for (const { signal, listener } of listeners) addMemberListener(signal, listener);
   const program = new ProgramListeners(SIGNALS, mounted?.denoListeners);

@@ -9,7 +9,7 @@ import { freePorts } from "../../../../tests/_free_ports.ts";
 import { MemberProcess } from "../../../../tests/_harness_members.ts";
 
 const FLAGS = { deno: ["run", "-A", "--no-check"], bun: [], node: [] };
-const OLDEST = { deno: 2, bun: 1.4, node: 26 };
+const OLDEST = { deno: 2, bun: 1.5, node: 26 };
 const HERE = "Deno" in globalThis ? "deno" : "Bun" in globalThis ? "bun" : "node";
 
 type Runtime = keyof typeof FLAGS;
