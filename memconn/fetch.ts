@@ -5,6 +5,7 @@
  */
 import { abortable } from "@std/async";
 import { isRedirect, redirected, repeatable } from "./redirect.ts";
+import { isRequest } from "../kit/pure/fetch_classes.ts";
 import { warnIgnored } from "../kit/ignored_options.ts";
 
 /** A replacement for `fetch`. */
@@ -49,7 +50,7 @@ export function memFetch(
   const { baseUrl = "http://mem.invalid" } = options;
   return async (input, init) => {
     let request = new Request(
-      input instanceof Request ? input : new URL(input, baseUrl),
+      isRequest(input) ? ofGlobalClass(input) : new URL(input, baseUrl),
       init,
     );
     const signal = init?.signal ?? request.signal;
@@ -73,6 +74,16 @@ export function memFetch(
       request = await redirected(request, { status: response.status, location, again });
     }
   };
+}
+
+/** The constructor of `Request` accepts no request of another implementation. */
+function ofGlobalClass(request: Request): Request {
+  if ((request as object) instanceof Request) return request;
+  const { url, method, headers, body, redirect, signal } = request;
+  return new Request(
+    url,
+    { method, headers, body, redirect, signal, duplex: "half" } as RequestInit,
+  );
 }
 
 /** The limit of `fetch` (https://fetch.spec.whatwg.org/#http-redirect-fetch). */

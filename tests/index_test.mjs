@@ -749,6 +749,7 @@ for (
     "tests/docs_test.ts",
     "tests/draining_test.ts",
     "tests/embedding/processes_test.ts",
+    "tests/embedding/replaced_globals_test.ts",
     "tests/embedding/sanitizers_test.ts",
     "tests/embedding/shutdown_test.ts",
     "tests/growth/due_work_test.ts",

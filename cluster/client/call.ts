@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { isResponse } from "../../kit/pure/fetch_classes.ts";
 import { ClusterError } from "../coordination/errors.ts";
 import { backoffMs, outcomeOf, pause, refusedAt, rootMessageOf } from "../member/routing/retry.ts";
 import type { Member, Partition } from "../coordination/view.ts";
@@ -61,7 +62,7 @@ export async function call<R>(
           (attempt) => send(member, attempt),
           idempotent ? member.name : undefined,
         );
-        if (!(result instanceof Response && failures.addRefusal(member, result))) return result;
+        if (!(isResponse(result) && failures.addRefusal(member, result))) return result;
       } catch (error) {
         const outcome = classify(error);
         if (outcome === undefined || scope.ended === "stopped") throw error;

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { isResponse } from "../../kit/pure/fetch_classes.ts";
 import { ClusterError } from "../coordination/errors.ts";
 import { refusedAt, rootMessageOf } from "../member/routing/retry.ts";
 import type { Member } from "../coordination/view.ts";
@@ -101,7 +102,7 @@ async function resultOf<R>(
   let epoch = 0;
   try {
     const value = await call;
-    if (!(value instanceof Response) || value.ok) return Object.freeze({ ok: true, member, value });
+    if (!isResponse(value) || value.ok) return Object.freeze({ ok: true, member, value });
     epoch = refusedAt(value) ?? 0;
     value.body?.cancel().catch(() => {});
     throw new Error(`it answers ${value.status}`);

@@ -8,7 +8,7 @@
 import { trimOldest } from "../../kit/pure/trim_oldest.ts";
 import type { Counters } from "../_counters.ts";
 import type { DialScope } from "../conn/outbound_conns.ts";
-import { mayLackHttp2, VersionError } from "../http2/connect_failure.ts";
+import { mayLackHttp2, NoHttp2ClientError, VersionError } from "../http2/connect_failure.ts";
 import type { ResolvedHttp2Options } from "../http2/options.ts";
 import type { LivenessMonitor } from "../liveness/monitor.ts";
 import { type Conn, UnreachableError } from "../transport.ts";
@@ -124,7 +124,8 @@ export class Negotiator {
       const choice = attempt.signal.aborted ? "connections" : "everything";
       const conn = await this.#dialHttp1(to, scope).catch((second) => {
         if (statusOf(second) === 503) this.#choose(to, choice);
-        throw scope.signal.aborted || statusOf(second) !== undefined ? second : error;
+        const saysMore = statusOf(second) !== undefined || error instanceof NoHttp2ClientError;
+        throw scope.signal.aborted || saysMore ? second : error;
       });
       this.#choose(to, choice);
       return conn;

@@ -1,4 +1,5 @@
 import type { Client } from "./client.ts";
+import { hasDenoFetch, NoHttp2Client } from "./deno_fetch.ts";
 import type { ResolvedHttp2Options } from "./options.ts";
 import { loadModule } from "../../kit/load_module.ts";
 
@@ -12,6 +13,7 @@ export async function loadClient(
   // node:http2 on Deno crashes on GOAWAY (denoland/deno#36788), but fetch cannot skip certificate
   // verification.
   if ("Deno" in globalThis && options.tls?.rejectUnauthorized !== false) {
+    if (!await hasDenoFetch()) return NoHttp2Client;
     return (await loadModule("transport/http2/fetch_client", () => import("./fetch_client.ts")))
       .FetchClient;
   }

@@ -45,6 +45,9 @@ export async function connectFailure(
 /** The peer accepted a socket, and did not serve HTTP/2 on it. */
 export class VersionError extends UnreachableError {}
 
+/** This process cannot speak HTTP/2, whatever the peer serves. */
+export class NoHttp2ClientError extends VersionError {}
+
 /** Whether a request that failed over HTTP/2 is worth trying over HTTP/1.1. */
 export function mayLackHttp2(error: unknown): boolean {
   return error instanceof VersionError || (error instanceof UnreachableError &&

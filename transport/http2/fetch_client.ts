@@ -20,6 +20,7 @@ import {
 } from "./client.ts";
 import { type DenoRuntime, type HttpClient, proxied } from "./deno_proxy.ts";
 import { connectFailure } from "./connect_failure.ts";
+import { importedFetch } from "./deno_fetch.ts";
 import { FetchConn } from "./fetch_conn.ts";
 import type { ResolvedHttp2Options, TlsCredentials } from "./options.ts";
 import { ACK_HEADER, CONTENT_TYPE, LINGER_MS, PING_PATH, TRUNCATED_FRAME } from "./protocol.ts";
@@ -257,7 +258,7 @@ class FetchLink implements Link {
   }
 
   async #fetch(path: string, init: RequestInit): Promise<Response> {
-    const response = await fetch(this.#options.origin + path, {
+    const response = await importedFetch(this.#options.origin + path, {
       method: "POST",
       headers: HEADERS,
       redirect: "manual",

@@ -15,8 +15,3 @@ export function dispatchAbort(signal: AbortSignal, reason: unknown): void {
   Object.defineProperties(signal, { aborted: { value: true }, reason: { value: reason } });
   signal.dispatchEvent(new Event("abort"));
 }
-
-/** The signal that copies of a request and `fetch(request)` follow. */
-export function builtInSignal(request: Request): AbortSignal {
-  return Reflect.get(Request.prototype, "signal", request);
-}

@@ -5,9 +5,11 @@
  */
 import { deferringUpgrades, websocket } from "../websocket/bun.ts";
 import { GOING_AWAY } from "../websocket/handshake.ts";
-import { builtInSignal, disconnected, dispatchAbort } from "./abort.ts";
+import { disconnected, dispatchAbort } from "./abort.ts";
 import { timeoutsOf } from "./limits.ts";
 import type { BindOptions, MemberPort, RuntimeServer } from "./listen_types.ts";
+import { type NativeResponse, toNative } from "./native_response.ts";
+import { copyOf } from "./request_copy.ts";
 import { isFromPeer, type Requests, type TrackedSocket } from "./requests.ts";
 
 /** The required subset of the global `Bun`. */
@@ -48,7 +50,7 @@ function withProgress(request: Request, env: BunEnv, onChunk: () => void): [Requ
     transform: (chunk, sink) => (onChunk(), sink.enqueue(chunk)),
   });
   const body = request.body!.pipeThrough(progress, { preventCancel: true });
-  const copy = new Request(request, { body, duplex: "half" } as RequestInit);
+  const copy = copyOf(request, { body });
   const server = new Proxy(env, {
     get(target, name) {
       const value = Reflect.get(target, name);
@@ -58,6 +60,11 @@ function withProgress(request: Request, env: BunEnv, onChunk: () => void): [Requ
     },
   });
   return [copy, server];
+}
+
+/** The signal that copies of a request and `fetch(request)` follow. */
+function builtInSignal(request: Request): AbortSignal {
+  return Reflect.get(Object.getPrototypeOf(request), "signal", request);
 }
 
 const controllers = new WeakMap<Request, AbortController>();
@@ -79,6 +86,7 @@ const OWN_SIGNAL: PropertyDescriptor = {
 
 export function listenBun(
   runtime: BunServe,
+  Native: NativeResponse,
   options: BindOptions,
   requests: Requests,
   member: MemberPort | undefined,
@@ -88,7 +96,11 @@ export function listenBun(
   const { headersMs, idleMs } = timeoutsOf(
     idleTimeoutMs === Infinity ? options : { headersTimeoutMs: idleTimeoutMs, ...options },
   );
-  const fetch = deferringUpgrades(options.fetch, options.websocket !== undefined);
+  const native = (response: Response): Response => toNative(Native, response);
+  const fetch = deferringUpgrades((request, env) => {
+    const response = options.fetch(request, env);
+    return "then" in response ? response.then(native) : native(response);
+  }, options.websocket !== undefined);
   const sockets = new Map<BunSocket, TrackedSocket>();
   const handlers = websocket(options.websocket as Record<"open" | "close", SocketHandler>);
   const server = runtime.serve({

@@ -5,6 +5,7 @@
  * @module
  */
 import { disconnected, dispatchAbort } from "./abort.ts";
+import type { NativeResponse } from "./native_response.ts";
 
 type Private = Record<symbol, unknown>;
 
@@ -35,10 +36,13 @@ export function abortRequest({ signal }: Request): void {
 let bodyKeys: readonly [lazy: symbol, inner: symbol] | undefined;
 
 /** A body that is not a stream. Reading `body` instead would take every response off Deno's fast path. */
-export function staticBodyOf(response: Response): string | Uint8Array | undefined {
+export function staticBodyOf(
+  Native: NativeResponse,
+  response: Response,
+): string | Uint8Array | undefined {
   const [lazy, inner] = bodyKeys ??= [
-    keyOf(new Response(""), "lazy static body"),
-    keyOf(new Response(""), "response"),
+    keyOf(new Native(""), "lazy static body"),
+    keyOf(new Native(""), "response"),
   ];
   const fields = response as unknown as Private;
   const body = fields[lazy] ??
@@ -48,14 +52,18 @@ export function staticBodyOf(response: Response): string | Uint8Array | undefine
 }
 
 /** Returns a copy for which `completed` settles only near the end of the body. It costs more to send. */
-export function streamed(response: Response, source: string | Uint8Array): Response {
+export function streamed(
+  Native: NativeResponse,
+  response: Response,
+  source: string | Uint8Array,
+): Response {
   const bytes = typeof source === "string" ? new TextEncoder().encode(source) : source;
   let at = 0;
   const body = new ReadableStream({
     pull: (sink) =>
       at < bytes.length ? sink.enqueue(bytes.subarray(at, at += CHUNK_BYTES)) : sink.close(),
   }, { highWaterMark: 0 });
-  const copy = new Response(body, response);
+  const copy = new Native(body, response);
   copy.headers.set("content-length", `${bytes.length}`);
   return copy;
 }

@@ -12,6 +12,7 @@ import { httpVersionMajor } from "../http2/http_version.ts";
 import { GOING_AWAY } from "../websocket/handshake.ts";
 import { abortRequest, socketOf, staticBodyOf, streamed } from "./deno_internals.ts";
 import type { BindOptions, MemberPort, Relay, RuntimeServer } from "./listen_types.ts";
+import { type NativeResponse, toNative } from "./native_response.ts";
 import { GRACE_MS, isFromPeer, type Requests, unavailable } from "./requests.ts";
 
 /** A shutdown buffers bodies up to this size, so that steady small uploads do not keep the port open. */
@@ -55,6 +56,7 @@ export interface DenoServe {
 
 export function listenDeno(
   runtime: DenoServe,
+  Native: NativeResponse,
   options: BindOptions,
   requests: Requests,
   member: MemberPort | undefined,
@@ -73,6 +75,7 @@ export function listenDeno(
   let fragileAtMs = -Infinity;
   let portClosedAtMs = Infinity;
 
+  const refusal = (): Response => toNative(Native, unavailable());
   const forget = (request: Request): boolean => {
     const wasUnsent = unsent.delete(request);
     requests.unsent = unsent.size;
@@ -94,13 +97,14 @@ export function listenDeno(
       return false; // Deno hides the headers of a request that has ended.
     }
   };
-  const outgoing = (request: Request, response: Response): Response => {
+  const outgoing = (request: Request, given: Response): Response => {
+    const response = toNative(Native, given);
     if (response.status === 101) {
       trackSocket(socketOf(response), requests, () => relay?.drop(request));
     }
-    const body = member === undefined ? staticBodyOf(response) : undefined;
+    const body = member === undefined ? staticBodyOf(Native, response) : undefined;
     if (body === undefined || body.length <= WINDOW_BYTES) return response;
-    if (isOpenHttp2(request)) return streamed(response, body);
+    if (isOpenHttp2(request)) return streamed(Native, response, body);
     if (body.length <= LARGE_BYTES) return response;
     largeUntilMs = Math.max(largeUntilMs, performance.now() + body.length / SLOW_BYTES_PER_MS);
     return response;
@@ -118,10 +122,10 @@ export function listenDeno(
   };
   /** Steady traffic must not keep the port open, and no handler may run whose response would be lost. */
   const handleInDrain = async (request: Request, info: DenoInfo): Promise<Response> => {
-    if (request.headers.has("sec-websocket-key")) return unavailable();
+    if (request.headers.has("sec-websocket-key")) return refusal();
     if (isUpload(request)) {
       const isSmall = Number(request.headers.get("content-length") ?? NaN) <= READ_AHEAD_BYTES;
-      if (portClosedAtMs < Infinity || (state === "late" && !isSmall)) return unavailable();
+      if (portClosedAtMs < Infinity || (state === "late" && !isSmall)) return refusal();
       const release = () => safe.add(request);
       if (isSmall) request.clone().arrayBuffer().then(release, release);
     } else if (state === "draining" && isBareHttp2(request)) {
@@ -131,10 +135,10 @@ export function listenDeno(
       const { signal } = request;
       const untilMs = performance.now() + HOLD_MS;
       while (performance.now() < portClosedAtMs + ROUND_TRIP_MS) {
-        if (portClosedAtMs === Infinity && performance.now() >= untilMs) return unavailable();
+        if (portClosedAtMs === Infinity && performance.now() >= untilMs) return refusal();
         await new Promise((resolve) => setTimeout(resolve, POLL_MS));
       }
-      if (signal.aborted) return unavailable();
+      if (signal.aborted) return refusal();
     }
     return await handle(request, info);
   };
@@ -176,7 +180,7 @@ export function listenDeno(
       return { isWriting: mayWrite && !isClosed, isClosed };
     },
     async close() {
-      // An abort leaves WebSockets open in Deno 2.6, and later sends the code 1005, which RFC 6455 (7.4.1) forbids on the wire.
+      // An abort would send the code 1005, which RFC 6455 (7.4.1) forbids on the wire.
       for (const socket of requests.sockets) socket.close();
       // The relay has dropped the connections. Deno would cancel a stalled body before it aborts the signal.
       if (relay !== undefined) unsent.forEach(abortRequest);
@@ -188,7 +192,7 @@ export function listenDeno(
       requests.failEventStreams();
       for (const [request, respond] of responders) {
         responders.delete(request);
-        respond(unavailable());
+        respond(refusal());
         abortRequest(request);
       }
       server.unref();

@@ -16,14 +16,16 @@ const HOP_BY_HOP: readonly string[] = [
   "upgrade",
 ];
 
-/** The values of `content-encoding` that this runtime's `fetch` decodes. It leaves the header in place. */
-const DECODED_BY_FETCH = "Deno" in globalThis
-  ? /^(gzip|br)$/i
-  : "Bun" in globalThis
-  ? /^((x-)?gzip|deflate|br|zstd)$/i
-  : parseInt(globalThis.process?.versions.undici ?? "") < 7
-  ? /^(((x-)?gzip|deflate|br)(\s*,\s*|$))+$/i
-  : /^(((x-)?gzip|deflate|br|zstd)(\s*,\s*|$))+$/i;
+/**
+ * The values of `content-encoding` that the `fetch` behind a response decodes. It leaves the header in
+ * place. undici is Node's, and may replace that of any runtime.
+ */
+function decodedCodings(response: Response): RegExp {
+  if (Symbol.for("Deno.privateCustomInspect") in response) return /^(gzip|br)$/i;
+  return "Bun" in globalThis && "toJSON" in response.headers
+    ? /^((x-)?gzip|deflate|br|zstd)$/i
+    : /^(((x-)?gzip|deflate|br|zstd)(\s*,\s*|$))+$/i;
+}
 
 /** Whether any header describes a single connection. */
 export function hasHopByHop(headers: Headers): boolean {
@@ -41,7 +43,7 @@ export function endToEnd(all: Headers): Headers {
 /** Whether a response came from `fetch`, which decompressed its body. */
 export function isDecoded(response: Response): boolean {
   return response.url !== "" &&
-    DECODED_BY_FETCH.test(response.headers.get("content-encoding") ?? "");
+    decodedCodings(response).test(response.headers.get("content-encoding") ?? "");
 }
 
 /** A response's end-to-end headers, without an encoding and a length that its body no longer has. */

@@ -7,6 +7,7 @@ import { misuse } from "../../kit/pure/options.ts";
 import { BASE_PATH } from "../http2/protocol.ts";
 import type { Handler } from "./guard.ts";
 import type { ListenOptions } from "./listen_types.ts";
+import { copyOf } from "./request_copy.ts";
 
 const HEADERS_TIMEOUT_MS = 15_000;
 /** Load balancers commonly reuse a connection for 60 s, and fail a request if it closes under them. */
@@ -74,7 +75,7 @@ async function countBody(request: Request, maxBytes: number, handler: Handler): 
   // Cancelling the body would close the connection before the 413 is sent.
   const body = request.body!.pipeThrough(counter, { preventCancel: true });
   try {
-    const response = await handler(new Request(request, { body, duplex: "half" } as RequestInit));
+    const response = await handler(copyOf(request, { body }));
     if (bytes <= maxBytes) return response;
     await response.body?.cancel();
   } catch (error) {

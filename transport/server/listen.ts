@@ -18,6 +18,7 @@ import type {
   RuntimeServer,
 } from "./listen_types.ts";
 import { createListener } from "./listener.ts";
+import { nativeResponse } from "./native_response.ts";
 import { openListeners, Requests } from "./requests.ts";
 import { verifiedRequests } from "../secure/route_guard.ts";
 import { defaultLogger, notify } from "../../kit/logger.ts";
@@ -146,10 +147,12 @@ async function listenHere(
     );
     return await listenNode(options, requests, member);
   }
+  const found = nativeResponse();
+  const Native = found instanceof Promise ? await found : found;
   const native = (bindOptions: BindOptions, relay?: Relay) =>
     Deno === undefined
-      ? listenBun(Bun!, bindOptions, requests, member)
-      : listenDeno(Deno, bindOptions, requests, member, relay);
+      ? listenBun(Bun!, Native, bindOptions, requests, member)
+      : listenDeno(Deno, Native, bindOptions, requests, member, relay);
   const mayRelay = Deno === undefined ||
     Deno.permissions.querySync({ name: "net", host: "127.0.0.1" }).state === "granted";
   // `Deno.serve` has no timeouts.

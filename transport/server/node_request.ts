@@ -6,7 +6,7 @@
  * @module
  */
 import type { Http2Bindings, HttpBindings } from "@hono/node-server";
-import { builtInSignal, dispatchAbort } from "./abort.ts";
+import { dispatchAbort } from "./abort.ts";
 
 type Bindings = HttpBindings | Http2Bindings;
 
@@ -18,13 +18,13 @@ const ABORT = Symbol();
 
 /** Aborts the signal of a GET, as a disconnect does. */
 export function abortRequest(request: Request): void {
-  if (request instanceof BodilessRequest) request[ABORT]();
+  (request as { [ABORT]?(): void })[ABORT]?.();
 }
 
 /** Converts a request of `@hono/node-server`. */
 export function realRequest(request: Request, bindings: Bindings): Request {
   const { url, method } = request;
-  if (method === "GET" || method === "HEAD") return new BodilessRequest(url, bindings);
+  if (method === "GET" || method === "HEAD") return bodilessRequest(url, bindings);
   if (method === "TRACE") return request; // the constructor rejects this method
   const { headers, body, signal } = request;
   return new Request(url, { method, headers, signal, body, duplex: "half" } as RequestInit);
@@ -38,34 +38,46 @@ export function plainGet(bindings: Bindings): Request | undefined {
   if (!PLAIN_HOST.test(host) || url[0] !== "/" || url.includes("\\")) return undefined;
   try {
     const scheme = "encrypted" in socket && socket.encrypted ? "https" : "http";
-    return new BodilessRequest(`${scheme}://${host}${url}`, bindings);
+    return bodilessRequest(`${scheme}://${host}${url}`, bindings);
   } catch {
     return undefined;
   }
 }
 
+type Bodiless = new (url: string, bindings: Bindings) => Request;
+
+let derived: { readonly from: typeof Request; readonly Bodiless: Bodiless } | undefined;
+
+/** Follows the global class, which an application may replace at any time. */
+function bodilessRequest(url: string, bindings: Bindings): Request {
+  if (derived?.from !== Request) derived = { from: Request, Bodiless: bodilessClass(Request) };
+  return new derived.Bodiless(url, bindings);
+}
+
 /** Passing a signal to the constructor costs five times as much as the rest of it, and few handlers read one. */
-class BodilessRequest extends Request {
-  #controller: AbortController | undefined;
+function bodilessClass(Base: typeof Request): Bodiless {
+  return class extends Base {
+    #controller: AbortController | undefined;
 
-  constructor(url: string, { incoming, outgoing }: Bindings) {
-    super(url, incoming.method === "GET" ? undefined : { method: "HEAD" });
-    const { headers } = this;
-    const { rawHeaders } = incoming;
-    for (let at = 0; at < rawHeaders.length; at += 2) {
-      if (rawHeaders[at]![0] !== ":") headers.append(rawHeaders[at]!, rawHeaders[at + 1]!);
+    constructor(url: string, { incoming, outgoing }: Bindings) {
+      super(url, incoming.method === "GET" ? undefined : { method: "HEAD" });
+      const { headers } = this;
+      const { rawHeaders } = incoming;
+      for (let at = 0; at < rawHeaders.length; at += 2) {
+        if (rawHeaders[at]![0] !== ":") headers.append(rawHeaders[at]!, rawHeaders[at + 1]!);
+      }
+      outgoing.on("close", () => {
+        if (!outgoing.writableFinished || incoming.aborted) this[ABORT]();
+      });
     }
-    outgoing.on("close", () => {
-      if (!outgoing.writableFinished || incoming.aborted) this[ABORT]();
-    });
-  }
 
-  override get signal(): AbortSignal {
-    return (this.#controller ??= new AbortController()).signal;
-  }
+    override get signal(): AbortSignal {
+      return (this.#controller ??= new AbortController()).signal;
+    }
 
-  [ABORT](): void {
-    (this.#controller ??= new AbortController()).abort(DISCONNECTED);
-    dispatchAbort(builtInSignal(this), DISCONNECTED);
-  }
+    [ABORT](): void {
+      (this.#controller ??= new AbortController()).abort(DISCONNECTED);
+      dispatchAbort(super.signal, DISCONNECTED);
+    }
+  };
 }

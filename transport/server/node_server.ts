@@ -5,7 +5,7 @@
  */
 import {
   createServer as createHttp1Server,
-  IncomingMessage,
+  type IncomingMessage,
   type Server as Http1Server,
 } from "node:http";
 import {
@@ -148,21 +148,6 @@ function isWebSocket({ headers }: IncomingMessage): boolean {
   return headers.upgrade?.toLowerCase() === "websocket";
 }
 
-/** Before 24.9, Node has no `shouldUpgradeCallback`, and decides by the request's `upgrade`. */
-function olderRequestClass(option: string): object {
-  if ("shouldUpgradeCallback" in createHttp1Server()) return {};
-  class OlderRequest extends IncomingMessage {
-    declare offersUpgrade: boolean;
-    get upgrade(): boolean {
-      return this.offersUpgrade && (this.method === "CONNECT" || isWebSocket(this));
-    }
-    set upgrade(offers: boolean) {
-      this.offersUpgrade = offers;
-    }
-  }
-  return { [option]: OlderRequest };
-}
-
 /** `node:http2` hangs up on HTTP/1 without TLS, so the first bytes decide which of two servers gets the socket. */
 function cleartext(
   handle: RequestListener,
@@ -172,7 +157,7 @@ function cleartext(
 ): Server {
   const http2: Http2Server = createHttp2Server({ maxSessionMemory: SESSION_MEMORY_MB }, handle);
   const http1: Http1Server = upgrading(
-    configured(createHttp1Server(olderRequestClass("IncomingMessage"), handle), options, member),
+    configured(createHttp1Server(handle), options, member),
     options,
     connections,
   );
@@ -194,7 +179,6 @@ function secure(handle: RequestListener, tls: ServerTlsOptions): Http2SecureServ
   const certificates = new ServerCertificates(tls);
   const server = createSecureServer({
     allowHTTP1: true,
-    ...olderRequestClass("Http1IncomingMessage"),
     maxSessionMemory: SESSION_MEMORY_MB,
     ...credentialsOf(certificates.current),
     ...clientCertOptions(tls),

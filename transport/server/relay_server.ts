@@ -22,6 +22,7 @@ import type {
   RuntimeServer,
   ServerTlsOptions,
 } from "./listen_types.ts";
+import { copyOf } from "./request_copy.ts";
 import { sniff } from "../direct/sniff.ts";
 import { withLocalFault } from "../tls/certificate_fault.ts";
 import { ServerCertificates } from "../tls/credentials.ts";
@@ -55,7 +56,7 @@ function withHttpsUrl(request: Request): Request {
   const url = `https:${request.url.slice("http:".length)}`;
   // Body limits copy a chunked request, and a copy ignores an overridden property.
   return request.headers.has("transfer-encoding") && request.body !== null
-    ? new Request(url, request)
+    ? copyOf(request, { url })
     : Object.defineProperty(request, "url", { value: url });
 }
 

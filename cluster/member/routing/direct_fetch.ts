@@ -81,6 +81,7 @@ async function framed({ headers: given = {}, body = null }: RequestInit): Promis
     return { headers, body };
   }
   const encoded = body instanceof ArrayBuffer ? undefined : new Response(body);
+  void encoded?.bodyUsed; // until then, the class of `@hono/node-server` calls every body text
   const type = encoded?.headers.get("content-type");
   if (type && !headers.has("content-type")) headers.set("content-type", type);
   const bytes = new Uint8Array(await encoded?.arrayBuffer() ?? body as ArrayBuffer);

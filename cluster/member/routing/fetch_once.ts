@@ -13,11 +13,15 @@ export function fetchOnce(url: string, init: RequestInit): Promise<Response> {
     return fetch(url, init);
   }
   const written = new Response(body, { headers: init.headers ?? {} }); // adds the content type
+  void written.bodyUsed; // the class of `@hono/node-server` adds it only now
   const stream = new ReadableStream({
     async start(sink) {
       if (body !== null) sink.enqueue(await written.bytes());
       sink.close();
     },
   });
-  return fetch(url, { ...init, headers: written.headers, body: stream });
+  return fetch(
+    url,
+    { ...init, headers: written.headers, body: stream, duplex: "half" } as RequestInit,
+  );
 }

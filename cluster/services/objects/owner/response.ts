@@ -15,9 +15,10 @@ export type RelayedResponse = Pick<Response, "status" | "statusText" | "headers"
 
 /** Validates the result of a `fetch` handler. @throws {TypeError} When it cannot be sent. */
 export function relayedResponse(value: unknown): RelayedResponse {
-  // Not by `instanceof`: servers on Node replace the global class.
   const response = value as Response | undefined;
-  if (!(response?.headers instanceof Headers && response.status >= 200 && !response.bodyUsed)) {
+  if (
+    !(typeof response?.headers?.has === "function" && response.status >= 200 && !response.bodyUsed)
+  ) {
     throw new TypeError(misuse("respond", "'fetch' must return an unread Response", value));
   }
   const headers = relayedHeaders(response);
