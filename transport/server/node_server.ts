@@ -44,7 +44,7 @@ import { bind, clientCertOptions, credentialsOf, hold, isAdmitted } from "./serv
 const SESSION_MEMORY_MB = 256;
 
 /**
- * Bun 1.4.5 starts the handshake before it emits "connection", so a renewal then affects only the
+ * Bun starts the handshake before it emits "connection", so a renewal then affects only the
  * next one. Polling bounds the use of an old certificate.
  */
 const BUN_RENEWAL_MS = 1_000;

@@ -31,7 +31,7 @@ import { bind, clientCertOptions, credentialsOf, hold, isAdmitted } from "./serv
 import { loadModule } from "../../kit/load_module.ts";
 
 const HANDSHAKE_TIMEOUT_MS = 10_000;
-/** Deno 2.6 may never report that a server has closed, although its port is free. */
+/** The time for the close frames of WebSockets to pass. A client that does not read is then cut off. */
 const CLOSE_TIMEOUT_MS = 1_000;
 
 async function tlsServer(tls: ServerTlsOptions, accept: (socket: Socket) => void): Promise<Server> {
