@@ -114,6 +114,9 @@ describe("commands as processes", PROCESSES, () => {
       `ck-cluster: http://${place.addr}/guarded has another secret`,
     ]);
     writeFileSync(`${place.cwd}/secret`, `\ufeff${secret}\r\n`, "utf16le");
+    const wide = await exits(2, ["drain", ODD, "--secret-file", "secret"], { ...place, env });
+    assertStringIncludes(wide.err, "cannot read secret: the file is not UTF-8");
+    writeFileSync(`${place.cwd}/secret`, `\ufeff${secret}\r\n`);
     await exits(0, ["drain", ODD, "--secret-file", "secret"], { ...place, env });
     assertEquals(held(), 0);
   });

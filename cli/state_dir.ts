@@ -19,7 +19,7 @@ function pathOf(invocation: Invocation, file: string): string {
 /** A file that the user has named. @throws {Failure} When it cannot be read. */
 export function readTextFile(path: string): string {
   try {
-    return decodeText(readFileSync(path));
+    return decodeText(readFileSync(path), "the file");
   } catch (error) {
     throw new Failure("usage", `cannot read ${path}: ${(error as Error).message}`);
   }

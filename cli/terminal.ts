@@ -4,12 +4,13 @@
  * @module
  */
 import process from "node:process";
+import { styleText } from "node:util";
 import type { Tone } from "../dashboard/core/reading.ts";
 
 /** Control characters, and those that turn the direction of a line around. */
 const UNPRINTABLE = /[\p{Cc}\u2028-\u202e\u2066-\u2069]/gu;
 const WIDE = /[\p{Emoji_Presentation}\u1100-\u115f\u2e80-\ua4cf\uac00-\ud7a3\uff01-\uff60]/u;
-const COLOURS: Readonly<Record<Tone, number>> = { good: 32, warn: 33, bad: 31, plain: 2 };
+const STYLES = { good: "green", warn: "yellow", bad: "red", plain: "dim" } as const;
 
 /** Escapes control characters as JSON does. */
 export function printable(text: string): string {
@@ -19,11 +20,9 @@ export function printable(text: string): string {
   );
 }
 
-/** Printable, and in a colour if the output is a terminal and `NO_COLOR` is not set. */
+/** Printable, and in a colour if standard output shows colours. */
 export function colorize(text: string, tone?: Tone): string {
-  const isPlain = tone === undefined || !process.stdout.isTTY || process.env.NO_COLOR ||
-    process.env.TERM === "dumb";
-  return isPlain ? printable(text) : `\x1b[${COLOURS[tone]}m${printable(text)}\x1b[0m`;
+  return tone === undefined ? printable(text) : styleText(STYLES[tone], printable(text));
 }
 
 /** A table cell. Numbers are right-aligned. */

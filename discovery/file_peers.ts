@@ -40,7 +40,7 @@ export function parsePeers(text: string): readonly string[] {
 }
 
 /**
- * Discovers the peers listed in a file, which is read again each time. It is in UTF-8 or UTF-16, in
+ * Discovers the peers listed in a file, which is read again each time. It must be UTF-8, in
  * any form that {@link parsePeers} accepts, such as one address a line or a JSON array. Host names
  * resolve to all their addresses. An invalid line is skipped, and reported to `onFailure` with its
  * number. Replace the file by renaming, so that a partial file is never read.
@@ -79,7 +79,7 @@ export function filePeers(options: FilePeersOptions): Discovery {
       const entries = await reported(
         source,
         given,
-        async () => addressEntries(decodeText(await bytes())),
+        async () => addressEntries(decodeText(await bytes(), String(path))),
       );
       const addresses: string[] = [];
       const errors: unknown[] = [];

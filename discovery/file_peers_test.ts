@@ -68,9 +68,9 @@ describe("filePeers()", needs("read", "write", "env"), () => {
     await assertRejects(() => filePeers({ path }).discover(), AggregateError, "line 1 of");
   });
 
-  it("reads UTF-16 files saved on Windows", async () => {
+  it("refuses a file in UTF-16 by its name", async () => {
     await writeFile(path, Buffer.from("\ufeff10.0.0.1:1\r\n10.0.0.2:1\r\n", "utf16le"));
-    assertEquals(await filePeers({ path }).discover(), ["10.0.0.1:1", "10.0.0.2:1"]);
+    await assertRejects(() => filePeers({ path }).discover(), Error, `${path} is not UTF-8`);
   });
 
   it("takes a URL, and rejects when aborted", async () => {

@@ -9,7 +9,7 @@ import { shown } from "./pure/words.ts";
 
 /** One entry of an address list, with its position. */
 export interface AddressEntry {
-  /** The entry without surrounding quotes, bullets or punctuation. */
+  /** The entry without surrounding quotes or punctuation. */
   readonly text: string;
   /** Its line number, starting at 1. */
   readonly line: number;
@@ -25,15 +25,12 @@ export interface ReadAddressOptions {
   readonly hasDefaultPort: boolean;
 }
 
-/** Invisible characters from byte-order marks, web pages and chat programs. */
-const INVISIBLE = /[\u200b-\u200f\u2060\ufeff]/g;
-/**
- * Comments: `#` anywhere, `//` outside a URL, and `;` or a Markdown fence at the start of a line.
- */
-const COMMENT = /#.*|(?:^|[\s,;])\/\/.*|^\s*(?:;|```).*/;
+/** Comments: `#` anywhere, `//` outside a URL, and `;` at the start of a line. */
+const COMMENT = /#.*|(?:^|[\s,;])\/\/.*|^\s*;.*/;
 /** An opening bracket, perhaps after a quote, that does not begin an IPv6 address. */
-const LIST = /^\s*["'`\u2018-\u201f]?\s*\[(?![\da-f]*:[\da-f]*:)/i;
-const QUOTES = /^["'`\u2018-\u201f]+|["'`\u2018-\u201f]+$/g;
+const LIST = /^\s*["']?\s*\[(?![\da-f]*:[\da-f]*:)/i;
+const QUOTES = /^["']+|["']+$/g;
+const INVISIBLE = /(?![ \t\r\n])[\p{Cc}\p{Z}\p{Default_Ignorable_Code_Point}]/u;
 
 /**
  * Splits a list at line breaks, commas, semicolons or spaces. Entries may be quoted, in JSON or
@@ -43,13 +40,12 @@ const QUOTES = /^["'`\u2018-\u201f]+|["'`\u2018-\u201f]+$/g;
  * strings.
  */
 export function addressEntries(text: string): readonly AddressEntry[] {
-  const lines = text.replace(INVISIBLE, "").normalize("NFKC").split(
-    /\r\n|[\n\r\u0085\u2028\u2029]/,
-  );
+  // `readFile(path, "utf8")` and `$(cat path)` keep a file's byte-order mark.
+  const lines = text.replace(/^\ufeff/, "").split(/\r\n?|\n/);
   const content = lines.map((line) => line.replace(COMMENT, "")).join("\n");
   return (LIST.test(content) ? withoutBrackets(content) : content).split("\n").flatMap((line, at) =>
-    line.replace(/^\s*[-*\u2022]\s+/, "")
-      .split(/[\s,;\u3001]+/)
+    line.replace(/^[ \t]*-[ \t]+/, "")
+      .split(/[ \t,;]+/)
       .map((entry) => entry.replace(QUOTES, ""))
       .filter((entry) => entry !== "")
       .map((entry) => ({ text: entry, line: at + 1 }))
@@ -85,6 +81,7 @@ const HOST_PORT = "must be host:port with a port from 1 to 65535";
 
 /** The address, or the rule that it breaks. */
 function readOne(text: string, hasDefaultPort: boolean): HostPort | string {
+  if (INVISIBLE.test(text)) return "must have no invisible characters";
   const [, scheme, address = ""] = /^([a-z][a-z\d+.-]*:\/\/)?(.*?)\/?$/i.exec(text.trim()) ?? [];
   const split = splitHostPort(address);
   if (split === undefined) {

@@ -4,7 +4,6 @@ import { assertEquals, assertThrows } from "@std/assert";
 import * as fc from "fast-check";
 import { addressEntries, addressTexts, readAddress } from "./addresses.ts";
 import { hostPort } from "./pure/ip.ts";
-import { decodeText } from "./text.ts";
 
 const options = { action: "read it", subject: "it", hasDefaultPort: true };
 const one = (text: unknown): string => {
@@ -21,26 +20,42 @@ describe("addressEntries()", () => {
     ["commas", "a:1,b:2,"],
     ["a comma after each line", "a:1,\nb:2,\n"],
     ["semicolons", "a:1; b:2"],
-    ["spaces and tabs", "  a:1 \t b:2\u00a0"],
+    ["spaces and tabs", "  a:1 \t b:2 "],
     ["quotes", "\"a:1\"\n'b:2'"],
     ["quotes around all", '"a:1,b:2"'],
-    ["typographic quotes", "\u201ca:1\u201d, \u2018b:2\u2019"],
     ["a list of YAML", "- a:1\n- 'b:2'  # second\n"],
-    ["a list of Markdown", "* `a:1`\n* `b:2`\n"],
     ["comments", "# seeds\na:1 # rack 1\n// more\nb:2 // rack 2\n; end\n"],
     ["JSON", '["a:1", "b:2"]'],
     ["hand-edited JSON", '[\n  "a:1", // rack 1\n  "b:2",\n]\n'],
-    ["JSON from a page, fences and all", '```json\n# seeds\n["a:1", "b:2"]\n```\n'],
     ["single quotes in brackets", "['a:1', 'b:2']"],
     ["a YAML flow list", "[a:1, b:2]\n"],
     ["a YAML flow list in quotes", '"[ a:1,b:2 ]"'],
     ["JSON in quotes", `'["a:1","b:2"]'`],
     ["URLs", "http://a:1/ https://b:2"],
-    ["characters of full width", "a\uff1a1\uff0cb\uff1a\uff12"],
-    ["invisible characters", "\u200ba:1\u200b\nb:2\u2060"],
   ];
   for (const [form, text] of forms) {
     it(`reads ${form}`, () => assertEquals(read(text), ["a:1", "b:2"]));
+  }
+
+  for (
+    const [form, text, message] of [
+      ["a Markdown fence", '```json\n["a:1"]\n```', '"```json"'],
+      ["a list of Markdown", "* `a:1`", '"*"'],
+      ["curly quotes", "\u201ca:1\u201d", '"\u201ca:1\u201d"'],
+      [
+        "a zero-width space",
+        "a:1,\u200bb:2",
+        'invisible characters: current value is "\\u200bb:2"',
+      ],
+      ["a no-break space", "a:1\u00a0", '"a:1\\u00a0"'],
+      ["a byte-order mark after the start", "a:1\n\ufeffb:2", '"\\ufeffb:2"'],
+      ["an invisible letter", "a\u3164:1", '"a\\u3164:1"'],
+      ["UTF-16 without a mark", "a\0:\x001\0", '"a\\u0000:\\u00001\\u0000"'],
+    ]
+  ) {
+    it(`refuses ${form}, and shows the entry`, () => {
+      assertThrows(() => read(text), TypeError, message);
+    });
   }
 
   it("counts lines from 1, whatever ends them", () => {
@@ -115,22 +130,5 @@ describe("readAddress()", () => {
     ) {
       assertEquals(one(text), text);
     }
-  });
-});
-
-describe("decodeText()", () => {
-  it("takes UTF-8 and UTF-16 of both orders, with a mark or without", () => {
-    const text = "a:1\nb:2";
-    const wide = (high: number) =>
-      Uint8Array.from([...text].flatMap((letter) => {
-        const pair = [0, letter.charCodeAt(0)];
-        return high === 0 ? pair : pair.reverse();
-      }));
-    for (const bytes of [wide(0), wide(1), new TextEncoder().encode(`\ufeff${text}`)]) {
-      assertEquals(decodeText(bytes), text);
-    }
-    assertEquals(decodeText(Uint8Array.from([0xff, 0xfe, ...wide(1)])), text);
-    assertEquals(decodeText(Uint8Array.from([0xfe, 0xff, ...wide(0)])), text);
-    assertEquals(decodeText(new Uint8Array()), "");
   });
 });

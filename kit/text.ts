@@ -1,16 +1,16 @@
-/**
- * Decodes a text file by its byte-order mark, or as UTF-16 if its zero bytes suggest that, or else
- * as lenient UTF-8.
- */
-export function decodeText(bytes: Uint8Array): string {
-  return new TextDecoder(encodingOf(bytes)).decode(bytes);
-}
+const decoder = /* @__PURE__ */ new TextDecoder("utf-8", { fatal: true });
 
-function encodingOf(bytes: Uint8Array): string {
-  const [first, second] = bytes;
-  if (first === 0xff && second === 0xfe) return "utf-16le";
-  if (first === 0xfe && second === 0xff) return "utf-16be";
-  if (first === 0 && second !== 0 && second !== undefined) return "utf-16be";
-  if (second === 0 && first !== 0) return "utf-16le";
-  return "utf-8";
+/**
+ * Decodes text that a user wrote, and drops a byte-order mark. Stored and transmitted strings need
+ * another decoder, since they must keep that character.
+ *
+ * @param name The subject of the error, such as the file's path.
+ * @throws {TypeError} When the bytes are not UTF-8.
+ */
+export function decodeText(bytes: Uint8Array, name: string): string {
+  try {
+    return decoder.decode(bytes);
+  } catch (cause) {
+    throw new TypeError(`${name} is not UTF-8: save it in that encoding`, { cause });
+  }
 }

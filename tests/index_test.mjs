@@ -351,6 +351,7 @@ import "../kit/scheduling/pacer_test.ts";
 import "../kit/scheduling/system_timeouts_test.ts";
 import "../kit/scheduling/timeouts_test.ts";
 import "../kit/scheduling/turn_clock_test.ts";
+import "../kit/text_test.ts";
 import "../kit/watch_test.ts";
 import "../membership/driver/driver_exchanges_test.ts";
 import "../membership/driver/driver_test.ts";

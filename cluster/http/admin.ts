@@ -28,12 +28,12 @@ export async function handleAdminRequest(
       "www-authenticate": "Bearer",
     });
   }
-  const text = await readBody(c, limits);
-  if (typeof text !== "string") return text;
+  const body = await readBody(c, limits);
+  if ("status" in body) return body;
   try {
     // Deno prints a warning when a request's signal is read, and the signal would only cancel the wait.
     const { signal } = "Deno" in globalThis ? new AbortController() : c.req.raw;
-    const result = await runAdminOperation(operation, text, {
+    const result = await runAdminOperation(operation, decodeText(body, "the body"), {
       cluster,
       runtime: runtime(),
       signal,
@@ -54,18 +54,18 @@ export async function handleAdminRequest(
 async function readBody(
   c: Context,
   { maxBodyBytes, bodyTimeoutMs }: Required<ApiOptions>,
-): Promise<string | Response> {
+): Promise<Uint8Array | Response> {
   const tooLarge = () => c.json({ error: `the body must have at most ${maxBodyBytes} bytes` }, 413);
   if (Number(c.req.header("content-length")) > maxBodyBytes) return tooLarge();
   const reader = c.req.raw.body?.getReader();
-  if (reader === undefined) return "";
+  if (reader === undefined) return new Uint8Array();
   const late = new AbortController();
   const timer = timeout(bodyTimeoutMs, () => late.abort());
   const chunks: Uint8Array<ArrayBuffer>[] = [];
   try {
     for (let bytes = 0; bytes <= maxBodyBytes;) {
       const { done, value } = await abortable(reader.read(), late.signal);
-      if (done) return decodeText(new Uint8Array(await new Blob(chunks).arrayBuffer()));
+      if (done) return await new Blob(chunks).bytes();
       chunks.push(value);
       bytes += value.length;
     }

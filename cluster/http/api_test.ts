@@ -147,6 +147,11 @@ describe("cluster.api()", () => {
       }
     }
     assertEquals((await ask(api, "/pause", order('\ufeff{"forMs":1}\r\n'))).status, 200);
+    const wide = await ask(api, "/pause", {
+      ...order(""),
+      body: Uint8Array.of(0xff, 0xfe, 0x7b, 0),
+    });
+    assertEquals([wide.status, wide.body.error.includes("not UTF-8")], [400, true]);
     assertEquals((await ask(api, "/rebalance", order({ dryRun: true }))).body.result.moves, []);
     assertEquals((await ask(api, "/remove", order({ member: "a" }))).body.reason, "alive");
     const to = a.partitions[3]!.replicas[1]!.name;

@@ -116,7 +116,7 @@ export class ApiServer {
   async #read(name: string): Promise<string> {
     const path = `${this.#options.accountDir}/${name}`;
     try {
-      const text = decodeText(await readFile(path)).trim();
+      const text = decodeText(await readFile(path), "the file").trim();
       if (text === "") throw new Error("it is empty");
       this.#lastRead.set(name, text);
     } catch (cause) {

@@ -53,7 +53,7 @@ export function parseIp(text: string): Ip | undefined {
 }
 
 /** Whether 16 bytes are an IPv4-mapped IPv6 address. */
-export function isMapped(bytes: Uint8Array | readonly number[]): boolean {
+function isMapped(bytes: readonly number[]): boolean {
   return bytes[10] === 0xff && bytes[11] === 0xff && bytes.slice(0, 10).every((byte) => byte === 0);
 }
 

@@ -4,6 +4,9 @@
  * @module
  */
 
+/** Spaces other than U+0020, and characters without a glyph. */
+const INVISIBLE = /(?! )[\p{Zs}\p{Default_Ignorable_Code_Point}]/gu;
+
 /** A short description of an error. It never throws, even if the error's getters do. */
 export function wordOf(error: unknown): string {
   try {
@@ -15,7 +18,7 @@ export function wordOf(error: unknown): string {
 
 /** A value as part of a message about it: printable, at most 80 characters and a note. */
 export function shown(value: unknown): string {
-  const line = text(value)
+  const line = text(value).replace(INVISIBLE, escaped)
     .replace(/[^\x20-\x7e\u00a1-\uffff]|[\u2028\u2029]/g, "\ufffd").toWellFormed();
   return line.length <= 80 ? line : `${line.slice(0, 77)}… (${line.length} characters)`;
 }
@@ -25,6 +28,13 @@ export function listed(items: readonly string[], separator: string): string {
   const most = 8;
   if (items.length <= most) return items.join(separator);
   return `${items.slice(0, most).join(separator)}${separator}and ${items.length - most} more`;
+}
+
+function escaped(character: string): string {
+  return character.replace(
+    /[^]/g,
+    (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, "0")}`,
+  );
 }
 
 function text(value: unknown): string {

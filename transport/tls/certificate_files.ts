@@ -6,6 +6,7 @@
 import { notify } from "../../kit/logger.ts";
 import { readFileSync, statSync } from "node:fs";
 import { nodeCrypto } from "../../kit/node_crypto.ts";
+import { decodeText } from "../../kit/text.ts";
 import type { TlsCredentials } from "../http2/options.ts";
 import { assertKnown } from "../../kit/pure/options.ts";
 import { assertRange } from "../../kit/pure/arguments.ts";
@@ -21,8 +22,8 @@ export interface CertificateFilesOptions {
   /** Minimum interval between checks for changed files, 0 to 86,400,000 ms. @default {1000} */
   readonly checkIntervalMs?: number;
   /**
-   * Called once for each unusable set of files: missing, unreadable, not PEM, or a mismatched key. The
-   * previous certificates stay in use, and every check retries. @default {() => {}}
+   * Called once for each unusable set of files: missing, unreadable, not PEM in UTF-8, or a mismatched
+   * key. The previous certificates stay in use, and every check retries. @default {() => {}}
    */
   readonly onFailure?: (error: Error) => void;
   /** Monotonic time in milliseconds. @default {() => performance.now()} */
@@ -110,7 +111,7 @@ function read(options: CertificateFilesOptions): TlsCredentials {
   for (const content of contents) {
     const file = options[content];
     if (file === undefined) continue;
-    texts[content] = attempt(file, () => readFileSync(file, "utf8"));
+    texts[content] = attempt(file, () => decodeText(readFileSync(file), "the file"));
   }
   const { ca, cert, key } = texts;
   const { createPrivateKey, X509Certificate } = nodeCrypto();

@@ -67,6 +67,49 @@ describe("certificateFiles()", needs("read", "write", "env", "net"), () => {
     assertEquals(failures, []);
   });
 
+  /** Saves the files again, as Windows PowerShell does. */
+  const mark = (names: readonly string[], encoding = "utf8") => {
+    for (const name of names) {
+      writeFileSync(path(name), `\ufeff${readFileSync(path(name), "utf8")}`, encoding);
+    }
+  };
+
+  it("connects with files that have a byte-order mark, also after a renewal", async () => {
+    const issue = (age: string) => {
+      put(`ca-${age}-cert.pem`, "ca.pem");
+      put(`node-${age}-cert.pem`, "cert.pem");
+      put(`node-${age}-key.pem`, "key.pem");
+      mark(["ca.pem", "cert.pem", "key.pem"]);
+      now += 1000;
+    };
+    issue("old");
+    const certificates = certificateFiles(files());
+    await using server = http2({ tls: { certificates } });
+    server.serve({ packet() {}, connection: (conn) => void conn.close() });
+    const tls = { certificates, requestClientCert: true };
+    await using listener = await listen({ fetch: server.fetch, tls });
+    for (const age of ["old", "new"]) {
+      issue(age);
+      assertEquals(certificates().ca, text(`ca-${age}-cert.pem`));
+      await using client = http2({ tls: { certificates } });
+      // Bun renews only for the connection after the next one.
+      const dial = () => client.dial(listener.addr);
+      (await ("Bun" in globalThis ? dial().catch(dial) : dial())).abort();
+    }
+    assertEquals(failures, []);
+  });
+
+  it("refuses a file in UTF-16 by its name, at the start and in a renewal", () => {
+    const certificates = certificateFiles(files());
+    const first = certificates();
+    mark(["key.pem"], "utf16le");
+    const message = `${path("key.pem")}: the file is not UTF-8`;
+    assertThrows(() => certificateFiles(files()), TypeError, message);
+    now = 1000;
+    assertEquals(certificates() === first, true);
+    assertEquals(failures.map((failure) => failure.includes(message)), [true]);
+  });
+
   it("ignores a partial renewal and reports it once", () => {
     const certificates = certificateFiles(files());
     const first = certificates();

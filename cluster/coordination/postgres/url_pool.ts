@@ -6,6 +6,7 @@
  */
 import { readFileSync } from "node:fs";
 import tls from "node:tls";
+import { decodeText } from "../../../kit/text.ts";
 import { isGranted } from "../../../kit/environment.ts";
 import { wordOf } from "../../../kit/pure/words.ts";
 import type { PostgresPool } from "./pool.ts";
@@ -54,8 +55,8 @@ function trustSystemRoots(options: object, url: string): void {
     // As `pg` does, each connection reads the files again.
     get: () => ({
       ...(ca && { ca }),
-      ...(sslcert && { cert: readFileSync(sslcert, "utf8") }),
-      ...(sslkey && { key: readFileSync(sslkey, "utf8") }),
+      ...(sslcert && { cert: decodeText(readFileSync(sslcert), sslcert) }),
+      ...(sslkey && { key: decodeText(readFileSync(sslkey), sslkey) }),
     }),
   });
 }

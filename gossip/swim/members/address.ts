@@ -1,5 +1,5 @@
 import type { Address } from "../../strategy.ts";
-import { hostPort, isMapped, parseIp, splitHostPort } from "../../../kit/pure/ip.ts";
+import { hostPort, parseIp, splitHostPort } from "../../../kit/pure/ip.ts";
 
 /** The port that memberlist substitutes where a message carries none. */
 export const DEFAULT_PORT = 7946;
@@ -33,19 +33,9 @@ export function formatAddress(endpoint: Endpoint): Address | undefined {
 export function formatHost(addr: Uint8Array): string | undefined {
   if (addr.length === 4) return `${addr[0]}.${addr[1]}.${addr[2]}.${addr[3]}`;
   if (addr.length !== 16) return undefined;
-  if (isMapped(addr)) return `::ffff:${addr.subarray(12).join(".")}`;
   const groups = Array.from({ length: 8 }, (_, i) => (addr[i * 2]! << 8) | addr[i * 2 + 1]!);
-  let start = -1;
-  let length = 1;
-  for (let i = 0; i < 8; i++) {
-    let end = i;
-    while (end < 8 && groups[end] === 0) end++;
-    if (end - i > length) [start, length] = [i, end - i];
-    i = Math.max(i, end - 1);
-  }
-  const hex = groups.map((group) => group.toString(16));
-  if (start < 0) return hex.join(":");
-  return `${hex.slice(0, start).join(":")}::${hex.slice(start + length).join(":")}`;
+  const { family, text } = parseIp(groups.map((group) => group.toString(16)).join(":"))!;
+  return family === 4 ? `::ffff:${text}` : text;
 }
 
 /** Describes the refusal of another name at the local address. */
