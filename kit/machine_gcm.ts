@@ -5,6 +5,7 @@
  */
 import { nodeCrypto } from "./node_crypto.ts";
 import { ghash } from "./pure/ghash.ts";
+import { joined } from "./pure/joined.ts";
 
 /** The parameters for encrypting or decrypting one message. */
 export interface GcmOptions {
@@ -25,7 +26,7 @@ export function seal(message: Uint8Array, options: GcmOptions): Uint8Array {
   if (lacksCipher(key)) return assembledSeal(message, options);
   const cipher = createCipheriv(`aes-${key.length * 8}-gcm` as "aes-256-gcm", key, nonce);
   cipher.setAAD(associatedData);
-  return joined(cipher.update(message), cipher.final(), cipher.getAuthTag());
+  return joined([cipher.update(message), cipher.final(), cipher.getAuthTag()]);
 }
 
 /** Decrypts what {@link seal} made. @throws {Error} When it is not authentic. */
@@ -39,7 +40,7 @@ export function open(sealed: Uint8Array, options: GcmOptions): Uint8Array {
   });
   decipher.setAAD(associatedData);
   decipher.setAuthTag(sealed.subarray(-TAG_BYTES));
-  return joined(decipher.update(ciphertext), decipher.final());
+  return joined([decipher.update(ciphertext), decipher.final()]);
 }
 
 /** Deno 2.9.6 has AES-192 without GCM. */
@@ -50,7 +51,7 @@ function lacksCipher(key: Uint8Array): boolean {
 /** {@link seal} built from AES-CTR and GHASH, for runtimes that lack the GCM cipher. */
 export function assembledSeal(message: Uint8Array, options: GcmOptions): Uint8Array {
   const { mask, text } = counted(message, options);
-  return joined(text, tagOf(text, mask, options));
+  return joined([text, tagOf(text, mask, options)]);
 }
 
 /** The matching fallback for {@link open}. */
@@ -69,7 +70,7 @@ function counted(text: Uint8Array, { key, nonce }: GcmOptions) {
   const counter = new Uint8Array(16);
   counter.set(nonce);
   counter[15] = 1;
-  const bytes = stream(key, counter, joined(new Uint8Array(16), text));
+  const bytes = stream(key, counter, joined([new Uint8Array(16), text]));
   return { mask: bytes.subarray(0, 16), text: bytes.subarray(16) };
 }
 
@@ -87,15 +88,5 @@ function tagOf(ciphertext: Uint8Array, mask: Uint8Array, { key, associatedData }
 
 function stream(key: Uint8Array, counter: Uint8Array, text: Uint8Array): Uint8Array {
   const cipher = nodeCrypto().createCipheriv(`aes-${key.length * 8}-ctr`, key, counter);
-  return joined(cipher.update(text), cipher.final());
-}
-
-function joined(...parts: readonly Uint8Array[]): Uint8Array {
-  const whole = new Uint8Array(parts.reduce((bytes, part) => bytes + part.length, 0));
-  let at = 0;
-  for (const part of parts) {
-    whole.set(part, at);
-    at += part.length;
-  }
-  return whole;
+  return joined([cipher.update(text), cipher.final()]);
 }

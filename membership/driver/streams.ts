@@ -4,7 +4,7 @@
  * @module
  */
 import type { MessageReader } from "../../gossip/strategy.ts";
-import { joined } from "../../transport/_joined.ts";
+import { joined } from "../../kit/pure/joined.ts";
 import { SecretError } from "../../transport/rpc/secret.ts";
 import { NEEDS_SECRET } from "../../transport/secure/handshake_stream.ts";
 import type { Conn } from "../../transport/transport.ts";

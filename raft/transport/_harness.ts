@@ -5,7 +5,7 @@
  * @module
  */
 import { type Clock, systemClock } from "../../kit/clock.ts";
-import { joined } from "../../transport/_joined.ts";
+import { joined } from "../../kit/pure/joined.ts";
 import type { Transport } from "../../transport/transport.ts";
 import type { SnapshotMeta } from "../core/entry.ts";
 import type { Message, SnapshotMessage } from "../core/message.ts";

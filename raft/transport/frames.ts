@@ -4,7 +4,7 @@
  * @module
  */
 import type { Clock } from "../../kit/clock.ts";
-import { joined } from "../../transport/_joined.ts";
+import { joined } from "../../kit/pure/joined.ts";
 import { type Conn, ConnResetError } from "../../transport/transport.ts";
 import { type Frame, FrameAssembler, type FrameAssemblerOptions } from "../wire/frame.ts";
 import type { OutgoingFrame } from "../wire/messages_codec.ts";

@@ -5,7 +5,7 @@
  * @module
  */
 import { EMPTY_FRAME } from "../http2/protocol.ts";
-import { joined } from "../_joined.ts";
+import { joined } from "../../kit/pure/joined.ts";
 import { encodeFrame, FrameReader } from "../frame.ts";
 import type { DelayedAck } from "../liveness/delayed_ack.ts";
 import { type Conn, ConnResetError } from "../transport.ts";

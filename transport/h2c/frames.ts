@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { joined } from "../_joined.ts";
+import { joined } from "../../kit/pure/joined.ts";
 
 export const DATA = 0;
 export const HEADERS = 1;

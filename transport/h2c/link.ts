@@ -4,7 +4,7 @@
  * @module
  */
 import type { KeepAlive } from "../../kit/keep_alive.ts";
-import { joined } from "../_joined.ts";
+import { joined } from "../../kit/pure/joined.ts";
 import type { LightSocket } from "../conn/light_socket.ts";
 import type { Link, LinkEvents, PacketRequest, StreamRequest } from "../http2/client.ts";
 import { CANCEL, REFUSED_STREAM } from "../http2/protocol.ts";

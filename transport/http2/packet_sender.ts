@@ -6,7 +6,7 @@
  */
 import type { Counters } from "../_counters.ts";
 import { PacketQueue } from "../_packet_queue.ts";
-import { joined } from "../_joined.ts";
+import { joined } from "../../kit/pure/joined.ts";
 import { timeout } from "../../kit/scheduling/system_timeouts.ts";
 import { encodeFrame, payloadBytes } from "../frame.ts";
 import type { Negotiator } from "../http1/negotiator.ts";

@@ -7,7 +7,7 @@
  *
  * @module
  */
-import { joined } from "../_joined.ts";
+import { joined } from "../../kit/pure/joined.ts";
 import { type Conn, UnreachableError } from "../transport.ts";
 
 const NAMED = 0xcf;

@@ -1,5 +1,5 @@
 import { microtask } from "../../kit/scheduling/microtask.ts";
-import { joined } from "../../transport/_joined.ts";
+import { joined } from "../../kit/pure/joined.ts";
 import { WRITTEN } from "../conn/consume.ts";
 import type { Conn } from "../../transport/transport.ts";
 

@@ -3,7 +3,7 @@ import { assert, assertEquals } from "@std/assert";
 import { Buffer } from "node:buffer";
 import { createPrivateKey, createPublicKey } from "node:crypto";
 import type { FuzzTarget } from "../../gossip/swim/wire/_harness_fuzz.ts";
-import { joined } from "../_joined.ts";
+import { joined } from "../../kit/pure/joined.ts";
 import { type CipherName, CipherState, supportsChaChaPoly } from "./cipher_state.ts";
 import { type KeyPair, NoiseHandshake } from "./noise.ts";
 import { RecordOpener, sealRecords } from "./sealed_records.ts";

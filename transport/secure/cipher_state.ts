@@ -5,7 +5,7 @@
  */
 import type { KeyObject } from "node:crypto";
 import { nodeCrypto } from "../../kit/node_crypto.ts";
-import { joined } from "../_joined.ts";
+import { joined } from "../../kit/pure/joined.ts";
 
 /** A cipher by its name in Noise. */
 export type CipherName = "AESGCM" | "ChaChaPoly";

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { joined } from "../_joined.ts";
+import { joined } from "../../kit/pure/joined.ts";
 import { PrefixedConn } from "../protocols/prefixed_conn.ts";
 import type { Conn } from "../transport.ts";
 

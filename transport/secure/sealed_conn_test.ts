@@ -1,7 +1,7 @@
 // @ts-nocheck: test code
 import { assertEquals, assertRejects } from "@std/assert";
 import { describe, it } from "node:test";
-import { joined } from "../_joined.ts";
+import { joined } from "../../kit/pure/joined.ts";
 import { Inbox } from "../conn/inbox.ts";
 import { ConnResetError } from "../transport.ts";
 import { CipherState } from "./cipher_state.ts";

@@ -5,7 +5,7 @@
  */
 import { assert, assertLess } from "@std/assert";
 import { deadline, delay } from "@std/async";
-import { joined } from "../_joined.ts";
+import { joined } from "../../kit/pure/joined.ts";
 import type { Conn, Transport } from "../transport.ts";
 
 /** Two transports that reach each other; neither serves yet. */

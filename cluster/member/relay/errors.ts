@@ -8,7 +8,7 @@ import { ClusterError } from "../../coordination/errors.ts";
 import { detailsOf, type ErrorDetails, errorOf } from "../../store/error_details.ts";
 import { decodeValue, encodeValue } from "../../store/values.ts";
 import { headersOf, listOf, relayedHeaders } from "../../../transport/server/headers.ts";
-import { joined } from "../../../transport/_joined.ts";
+import { joined } from "../../../kit/pure/joined.ts";
 
 /** Limits a message, a stack, a response body, and all fields of one error together. */
 const MAX_LENGTH = 65_536;

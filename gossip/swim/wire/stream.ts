@@ -1,3 +1,4 @@
+import { joined } from "../../../kit/pure/joined.ts";
 import type { MessageReader } from "../../strategy.ts";
 import type { StreamMessage } from "../messages.ts";
 import type { CodecOptions } from "./codec_options.ts";
@@ -70,14 +71,14 @@ export class StreamCodec {
     const { keyring, random } = this.#options;
     if (this.#encrypts && keyring !== undefined) {
       const header = encryptHeader(encryptedLength(bytes.length, 1));
-      bytes = concat(
+      bytes = joined([
         header,
         encrypt(bytes, {
           key: keyring.primary,
-          associatedData: concat(header, this.#label),
+          associatedData: joined([header, this.#label]),
           random,
         }),
-      );
+      ]);
     }
     return label ? addLabel(this.#label, bytes) : bytes;
   }
@@ -153,7 +154,7 @@ export class StreamCodec {
       }
       return decrypt(message.subarray(ENCRYPT_HEADER_BYTES, ENCRYPT_HEADER_BYTES + length), {
         keys: keyring.keys,
-        associatedData: concat(message.subarray(0, ENCRYPT_HEADER_BYTES), this.#label),
+        associatedData: joined([message.subarray(0, ENCRYPT_HEADER_BYTES), this.#label]),
       });
     } catch (error) {
       throw withErrorReply(error);
@@ -169,13 +170,6 @@ function encryptHeader(length: number): Uint8Array {
     length >>> 8,
     length,
   );
-}
-
-function concat(first: Uint8Array, second: Uint8Array): Uint8Array {
-  const whole = new Uint8Array(first.length + second.length);
-  whole.set(first);
-  whole.set(second, first.length);
-  return whole;
 }
 
 /**

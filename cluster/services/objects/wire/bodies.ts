@@ -5,7 +5,7 @@
  * @module
  */
 import { ClusterError } from "../../../coordination/errors.ts";
-import { joined } from "../../../../transport/_joined.ts";
+import { joined } from "../../../../kit/pure/joined.ts";
 import type { Link } from "./link.ts";
 import type { Message } from "./messages.ts";
 

@@ -7,7 +7,7 @@ import { Buffer } from "node:buffer";
 import { ByteReader } from "../../../../kit/pure/byte_reader.ts";
 import { ByteWriter } from "../../../../kit/pure/byte_writer.ts";
 import { readU32, writeU32 } from "../../../../kit/pure/little_endian.ts";
-import { joined } from "../../../../transport/_joined.ts";
+import { joined } from "../../../../kit/pure/joined.ts";
 import { MAX_MESSAGE_BYTES } from "../limits.ts";
 import { type Fields, type Message, MESSAGES } from "./messages.ts";
 
