@@ -6,11 +6,13 @@
  */
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
+import { startEtcd } from "../../cluster/coordination/etcd/client/_harness.ts";
 import { startPostgres } from "../../cluster/coordination/postgres/_harness.ts";
 import { type Build, outputOf } from "./builds.ts";
 import type { FixtureName } from "./releases.ts";
 
 const WITH_DATABASE: readonly FixtureName[] = ["coordination", "persisted", "bullmq"];
+const WITH_ETCD: readonly FixtureName[] = ["killed", "levels"];
 const FIXTURE_TIMEOUT_MS = 240_000;
 
 /** A directory that disposal deletes. */
@@ -23,7 +25,7 @@ export function temporaryDirectory(): Disposable & { readonly path: string } {
 export async function recordFixture(archive: string, name: FixtureName, by: Build): Promise<void> {
   using dir = temporaryDirectory();
   await using database = WITH_DATABASE.includes(name) ? await startPostgres() : undefined;
-  await runFixture(by, [name, "write", dir.path, database?.url ?? ""]);
+  await runFixture(by, name, "write", dir.path, database?.url);
   if (database) await postgresTool("pg_dump", "-f", `${dir.path}/dump.sql`, database.url);
   await outputOf(["tar", "-czf", archive, "-C", dir.path, "."]);
 }
@@ -44,12 +46,21 @@ export async function checkFixture(archive: string, name: FixtureName, by: Build
       database.url,
     );
   }
-  await runFixture(by, [name, "read", dir.path, database?.url ?? ""]);
+  await runFixture(by, name, "read", dir.path, database?.url);
 }
 
-function runFixture({ command, folder }: Build, args: readonly string[]): Promise<string> {
+async function runFixture(
+  { command, folder }: Build,
+  name: FixtureName,
+  action: "write" | "read",
+  dir: string,
+  databaseUrl: string = "",
+): Promise<void> {
   const main = `${folder}tests/released/stored/main.ts`;
-  return outputOf([...command, main, ...args], { timeoutMs: FIXTURE_TIMEOUT_MS });
+  const etcd = WITH_ETCD.includes(name) ? await startEtcd() : undefined;
+  const args = [name, action, dir, etcd?.endpoints[0] ?? databaseUrl];
+  await outputOf([...command, main, ...args], { timeoutMs: FIXTURE_TIMEOUT_MS })
+    .finally(() => etcd?.close());
 }
 
 async function postgresTool(name: string, ...args: readonly string[]): Promise<void> {

@@ -19,40 +19,44 @@ export const RELEASES: readonly Release[] = [
   { name: "0.6.0", commit: "e42f7a81df68a6f37840b2cf68905acc43b1f6cc", protocol: 6 },
   { name: "0.7.0", commit: "24505871ce10c84a5dbd7218494da58414020ad9", protocol: 7 },
   { name: "0.8.0", commit: "1440c3d7d96dc157216af440c9d15ccf58b0e983", protocol: 8 },
+  { name: "0.9.0", commit: "f4de71de02d0fa5759a135621dc3b6d8c3140825", protocol: 9 },
 ];
 
-/** The fixtures in `stored/`, each with the lowest protocol that can write it. */
+/** The fixtures in `stored/`, each with the lowest protocol that writes it, and perhaps a highest. */
 const FIXTURES = {
-  raft: 0,
-  cluster: 1,
-  messaging: 2,
-  coordination: 2,
-  persisted: 3,
-  bullmq: 5,
-  aside: 8,
-};
-/** The kinds of rolling upgrade, each with the lowest protocol that it can start from. */
-const UPGRADES = { modules: 0, memory: 1, directories: 1, rollback: 1, postgres: 2 };
+  raft: [0],
+  cluster: [1],
+  messaging: [2],
+  coordination: [2],
+  persisted: [3],
+  bullmq: [5],
+  aside: [8],
+  collections: [9],
+  killed: [9],
+  levels: [9, 9],
+} as const;
 
 export type FixtureName = keyof typeof FIXTURES;
-export type UpgradeName = keyof typeof UPGRADES;
+export type UpgradeName = "modules" | "memory" | "directories" | "rollback" | "postgres";
 
-export function fixturesOf(release: Release): readonly FixtureName[] {
-  return supported(FIXTURES, release);
+export function fixturesOf({ protocol }: Release): readonly FixtureName[] {
+  return fixturesWhere(([min, max = Infinity]) => min <= protocol && protocol <= max);
 }
 
 /** The fixtures that no release can write yet. */
 export function unreleasedFixtures(): readonly FixtureName[] {
-  const released = fixturesOf(RELEASES.at(-1)!);
-  return (Object.keys(FIXTURES) as FixtureName[]).filter((name) => !released.includes(name));
+  return fixturesWhere(([min]) => min > RELEASES.at(-1)!.protocol);
 }
 
+function fixturesWhere(fits: (protocols: readonly [number, number?]) => boolean): FixtureName[] {
+  return (Object.keys(FIXTURES) as FixtureName[]).filter((name) => fits(FIXTURES[name]));
+}
+
+/** The kinds of rolling upgrade from a release. Only the last one has any. */
 export function upgradesOf(release: Release): readonly UpgradeName[] {
-  return supported(UPGRADES, release);
-}
-
-function supported<N extends string>(since: Record<N, number>, { protocol }: Release): N[] {
-  return (Object.keys(since) as N[]).filter((name) => since[name] <= protocol);
+  return release === RELEASES.at(-1)
+    ? ["modules", "memory", "directories", "rollback", "postgres"]
+    : [];
 }
 
 /** The path of a file that was recorded from a release. */

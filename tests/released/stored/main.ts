@@ -1,5 +1,5 @@
 /**
- * `main.ts FIXTURE write|read DIRECTORY DATABASE_URL`. A fixture's `read` must accept what its
+ * `main.ts FIXTURE write|read DIRECTORY SERVER_URL`. A fixture's `read` must accept what its
  * `write` stored in every earlier release, so new kinds of data need a new fixture.
  *
  * @module

@@ -17,7 +17,12 @@ export async function startMembers(dir?: string, options: JoinOptions = {}): Pro
     const coordination = raft(dir === undefined ? {} : { dir: `${dir}/${name}` });
     return Cluster.join({ name, seeds, listen: seeds[i]!, coordination, ...options });
   }));
-  await eventually(
+  await awaitHealthy(members);
+  return members as unknown as Members;
+}
+
+export function awaitHealthy(members: readonly Cluster[]): Promise<void> {
+  return eventually(
     "three members are healthy",
     () =>
       members.every(({ health, partitions }) =>
@@ -25,16 +30,16 @@ export async function startMembers(dir?: string, options: JoinOptions = {}): Pro
         partitions.every(({ replicas }) => replicas.length === NAMES.length)
       ),
   );
-  return members as unknown as Members;
 }
 
 /** Runs `use` on a cluster of one member. */
 export async function withMember(
   coordination: NonNullable<JoinOptions["coordination"]>,
   use: (cluster: Cluster) => Promise<void>,
+  options: JoinOptions = {},
 ): Promise<void> {
-  const options = { name: "a", clusterName: "shop", listen: "127.0.0.1:0", coordination };
-  const cluster = await Cluster.join(options);
+  const identity = { name: "a", clusterName: "shop", listen: "127.0.0.1:0" };
+  const cluster = await Cluster.join({ ...identity, coordination, ...options });
   await use(cluster);
   await cluster.close();
 }
