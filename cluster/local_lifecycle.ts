@@ -1,4 +1,3 @@
-import { hasFeature } from "./coordination/core/features.ts";
 import { systemClock } from "../kit/clock.ts";
 import { detached } from "../kit/context.ts";
 import type { CallOptions } from "../kit/calls.ts";
@@ -200,8 +199,8 @@ export class LocalLifecycle implements MemberLifecycle {
     // A route changes only the host.
     const isDialled = (addr: string): boolean =>
       this.route === undefined ? addr === to : addr.endsWith(to.slice(to.lastIndexOf(":")));
-    return hasFeature(state, "binaryRpc") &&
-      (isShutdownPending || state.members.some(({ addr, leaving }) => leaving && isDialled(addr)));
+    return isShutdownPending ||
+      state.members.some(({ addr, leaving }) => leaving && isDialled(addr));
   }
 
   #streamsOver(base: Http2Transport): Transport {

@@ -3,7 +3,6 @@
  *
  * @module
  */
-import { hasFeature } from "./coordination/core/features.ts";
 import type { Discovery } from "../discovery/discovery.ts";
 import { memberVariable } from "../kit/environment.ts";
 import { isUnspecified, parseIp, splitHostPort } from "../kit/pure/ip.ts";
@@ -32,7 +31,7 @@ import {
 import { mountedPlaces } from "./start/options/misplaced_options.ts";
 import { secretOptionsOf } from "./start/options/secret_options.ts";
 import type { MemberOptions, ResolvedOptions } from "./member/resolved_options.ts";
-import { MAX_PROTOCOL } from "./coordination/core/levels.ts";
+import { MAX_PROTOCOL, MIN_PROTOCOL } from "./coordination/core/levels.ts";
 import type { Encryption } from "../kit/secrets.ts";
 import { timingOf } from "./coordination/core/timing.ts";
 
@@ -92,7 +91,7 @@ export interface ClusterOptions extends MemberOptions {
    */
   readonly jobConcurrency?: number;
   /**
-   * The highest protocol version that this member announces: 1 to 9. The cluster stays at or
+   * The highest protocol version that this member announces, from 9. The cluster stays at or
    * below that level, so that an upgrade can be rolled back. A cluster that is already at a higher
    * level refuses the member with `otherSettings`.
    *
@@ -120,7 +119,7 @@ export interface ClusterOptions extends MemberOptions {
    * @default {CK_ACCEPTED_SECRETS} one a line, or none
    */
   readonly acceptedSecrets?: readonly string[];
-  /** The use of `secret` for encryption. Set `"required"` once no peer is older than 0.4.0. @default {CK_ENCRYPTION} or `"preferred"` */
+  /** The use of `secret` for encryption. @default {CK_ENCRYPTION} or `"preferred"` */
   readonly encryption?: Encryption;
   /** TLS between members. It is mutual with `Cluster.join()`; a mounted member also needs `secret`, unless its server verifies clients. */
   readonly tls?: ClientTlsOptions;
@@ -244,11 +243,13 @@ export function resolveOptions(options: ClusterOptions): ResolvedOptions {
   if (probationMs !== 0 && backend.hasConsensus === false) {
     fail("probationMs", "must be 0 with gossip(), which keeps no extra replicas", probationMs);
   }
-  if (
-    backend.persists &&
-    !hasFeature({ level: options.maxProtocol ?? MAX_PROTOCOL }, "databasePersistence")
-  ) {
-    fail("maxProtocol", "must be at least 3 with 'persist'", options.maxProtocol);
+  const { maxProtocol = MAX_PROTOCOL } = options;
+  if (typeof maxProtocol === "number" && maxProtocol < MIN_PROTOCOL) {
+    fail(
+      "maxProtocol",
+      `must be at least ${MIN_PROTOCOL} (first run 0.9.0 without it on every member, then upgrade)`,
+      maxProtocol,
+    );
   }
   const replicas = integer("replicas", options.replicas ?? 3, 1, 7);
   const evictAfterMs = integer(
@@ -289,7 +290,7 @@ export function resolveOptions(options: ClusterOptions): ResolvedOptions {
       : integer("jobConcurrency", options.jobConcurrency ?? 256, 1, Number.MAX_SAFE_INTEGER),
     rebalanceDelayMs: integer("rebalanceDelayMs", rebalanceDelayMs, 0, 3_600_000),
     probationMs: integer("probationMs", probationMs, 0, 86_400_000),
-    maxProtocol: integer("maxProtocol", options.maxProtocol ?? MAX_PROTOCOL, 1, MAX_PROTOCOL),
+    maxProtocol: integer("maxProtocol", maxProtocol, MIN_PROTOCOL, MAX_PROTOCOL),
     drainTimeoutMs: integer("drainTimeoutMs", options.drainTimeoutMs ?? 25_000, 0, 2 ** 31),
     isDrainTimeoutExplicit: options.drainTimeoutMs !== undefined,
     hooks,

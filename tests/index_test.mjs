@@ -18,6 +18,7 @@ import "../cluster/acceptance/background_errors_test.ts";
 import "../cluster/acceptance/callbacks_test.ts";
 import "../cluster/acceptance/exits_test.ts";
 import "../cluster/acceptance/hooks_test.ts";
+import "../cluster/acceptance/migration_test.ts";
 import "../cluster/acceptance/other_strategy_test.ts";
 import "../cluster/acceptance/overload_test.ts";
 import "../cluster/acceptance/superseded_test.ts";

@@ -1,100 +1,37 @@
 // @ts-nocheck: test code
 import { assert, assertEquals, assertMatch, assertRejects, assertThrows } from "@std/assert";
 import { describe, it } from "node:test";
-import { MAX_PROTOCOL } from "../coordination/core/levels.ts";
-import { GOSSIP } from "../coordination/embedded.ts";
-import { inMemory } from "../coordination/memory/memory.ts";
-import { levelOf } from "../coordination/protocol.ts";
+import { levelOf, MAX_PROTOCOL, MIN_PROTOCOL } from "../coordination/core/levels.ts";
 import { engineInternalsOf } from "../member/internals.ts";
 import { Cluster, ClusterError, memory } from "../mod.ts";
 import { Machines } from "./_harness.ts";
+import { announcing } from "./_harness_old_state.ts";
 import { RaftNode } from "../../raft/mod.ts";
 
 const runtimeOf = (cluster: Cluster) => engineInternalsOf(cluster, "test").running("test");
 const level = (cluster: Cluster) => levelOf(runtimeOf(cluster).state);
-const levels = ({ all }: Machines) => all.map(({ cluster }) => level(cluster));
-const configure = { type: "configureStore", name: "pages", evict: true } as const;
 
 describe("the protocol level", () => {
-  it("is the latest when a new cluster's join resolves, and older members are refused", async () => {
-    const coordination = memory();
-    await using cluster = await Cluster.join({ coordination });
+  it("is the latest when a new cluster's join resolves", async () => {
+    await using cluster = await Cluster.join({ coordination: memory() });
     assertEquals(level(cluster), MAX_PROTOCOL);
-    await assertRejects(
-      () => Cluster.join({ coordination, maxProtocol: 1 }),
-      ClusterError,
-      `uses protocol version ${MAX_PROTOCOL}, and this member supports at most 1`,
-    );
-    assertThrows(
-      () => new Cluster({ advertiseAddr: ":1", maxProtocol: MAX_PROTOCOL + 1 }),
-      RangeError,
-      "maxProtocol",
-    );
   });
 
-  it("stays 1 for an old first member, also while it is down, until it is evicted", async () => {
-    const machines = new Machines({ evictAfterMs: 20_000 });
-    for (const name of "abc") machines.start(name, { maxProtocol: name === "c" ? 1 : 2 });
-    await machines.advance(10_000);
-    machines.assertOneCluster("abc");
-    machines.kill("c");
-    await machines.advance(10_000);
-    assertEquals(levels(machines), [1, 1]);
-    const { cluster, strategy } = machines.of("b");
-    const error = await assertRejects(
-      () => runtimeOf(cluster).propose(configure),
-      ClusterError,
-      "on c (down)",
-    );
-    assertEquals([error.reason, error.outcome], ["upgradePending", "not-done"]);
-    const { lastIndex } = strategy.controller!;
-    await machines.time.during(strategy.propose(configure));
-    assertEquals(strategy.controller!.lastIndex, lastIndex, "a level 2 command reached the log");
-    await machines.advance(20_000);
-    assertEquals(levels(machines), [2, 2]);
-    assert((await machines.time.during(runtimeOf(cluster).propose(configure))).done);
+  it("cannot be limited to one that this release does not speak", () => {
+    const create = (maxProtocol) => () => new Cluster({ advertiseAddr: ":1", maxProtocol });
+    assertThrows(create(MAX_PROTOCOL + 1), RangeError, "maxProtocol");
+    assertThrows(create(MIN_PROTOCOL - 1), RangeError, "first run 0.9.0 without it");
   });
 
-  it("rises without an old member that was paused, whose health then names the remedy", async () => {
-    const machines = new Machines({ evictAfterMs: 20_000 });
-    const warnings = [];
-    const logger = { debug() {}, info() {}, warn: (text) => warnings.push(text), error() {} };
-    for (const name of "ab") machines.start(name);
-    const { cluster, sim } = machines.start("c", { maxProtocol: 1, logger });
-    await machines.advance(10_000);
-    machines.assertOneCluster("abc");
-    sim.pause(40_000);
-    await machines.advance(60_000);
-    const { status, ready, reasons } = cluster.health;
-    assertEquals([status, ready], ["critical", false]);
-    assertMatch(reasons[0], /supports at most 1: upgrade/);
-    assertEquals(warnings.filter((text) => text.startsWith("could not become")).length, 1);
-  });
-
-  it("permits a rollback until the last member is upgraded", async () => {
-    const machines = await Machines.with("abc", { disk: true, maxProtocol: 1 });
-    const restart = async (name: string, maxProtocol: number) => {
-      machines.kill(name);
-      await machines.time.during(machines.start(name, { maxProtocol }).started);
-      return level(machines.of(name).cluster);
-    };
-    for (const [name, max] of [["a", 2], ["b", 2], ["a", 1], ["c", 2]] as const) {
-      assertEquals(await restart(name, max), 1);
-    }
-    assertEquals(await restart("a", 2), 2);
-    await assertRejects(() => restart("b", 1), ClusterError, "maxProtocol");
-  });
-
-  it("survives a re-bootstrap among old members", async () => {
+  it("refuses a member that announces only earlier ones, and names the remedy", async () => {
     const machines = await Machines.with("abc");
-    machines.kill("ab");
-    const { started } = machines.start("a", { maxProtocol: 1 });
+    const { started } = machines.start("d", announcing("d", [1, 8]));
     await assertRejects(
       () => machines.time.during(started),
       ClusterError,
-      `protocol version ${MAX_PROTOCOL}`,
+      `uses protocol version ${MAX_PROTOCOL}, and this member supports at most 8: upgrade`,
     );
-    assertEquals(level(machines.of("c").cluster), MAX_PROTOCOL);
+    machines.assertOneCluster("abc");
   });
 
   it("halts a member that finds an unknown command in the log", async () => {
@@ -112,20 +49,9 @@ describe("the protocol level", () => {
     assertEquals([cluster.health.status, cluster.isLeader("key")], ["critical", false]);
     assertMatch(cluster.health.reasons.join(), /"future" is unknown: upgrade/);
   });
-
-  it("follows the known members with gossip(), which refuses none", async () => {
-    const coordination = inMemory("gossip", GOSSIP);
-    await using cluster = await Cluster.join({ coordination });
-    const old = await Cluster.join({ coordination, maxProtocol: 1 });
-    await coordination.advance(3_000);
-    assertEquals(level(cluster), 1);
-    await old.close();
-    await coordination.advance(3_000);
-    assertEquals(level(cluster), MAX_PROTOCOL);
-  });
 });
 
-describe("group commit at level 2", () => {
+describe("group commit", () => {
   it(
     "shares log entries among first writes, and among partition moves",
     { timeout: 120_000 },

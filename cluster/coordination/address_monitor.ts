@@ -1,6 +1,6 @@
 /**
  * Connects {@link AddressChecks} to the clock and the network. It has a protocol of its own, so it
- * works with every strategy and before the member has joined. Releases up to 0.8.0 do not serve it.
+ * works with every strategy and before the member has joined.
  *
  * @module
  */

@@ -4,7 +4,6 @@
  * @module
  */
 import { jsonMethod } from "../../transport/rpc/method.ts";
-import { hasFeature } from "./core/features.ts";
 import { memberWithSession } from "./core/state.ts";
 import type { MemberContext } from "./member_context.ts";
 import type { Strategy } from "./strategy.ts";
@@ -44,8 +43,8 @@ export function announceFailure(context: Context): void {
   if (canAnnounce(context)) notifyPeers(context);
 }
 
-function canAnnounce({ strategy: { forfeit, session }, state }: Context): boolean {
-  return forfeit !== undefined && session !== 0 && hasFeature(state, "exitReports");
+function canAnnounce({ strategy: { forfeit, session } }: Context): boolean {
+  return forfeit !== undefined && session !== 0;
 }
 
 function notifyPeers({ rpc, state, strategy: { session, member } }: Context): void {

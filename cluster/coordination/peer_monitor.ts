@@ -7,7 +7,6 @@
 import { runStep } from "../../kit/faults.ts";
 import { LogThrottle } from "../../kit/logger.ts";
 import { jsonMethod } from "../../transport/rpc/method.ts";
-import { hasFeature } from "./core/features.ts";
 import { EventLoopLag } from "./core/health/event_loop_lag.ts";
 import { PeerProbes, type Probe } from "./core/health/peer_probes.ts";
 import { type MemberId, memberOf } from "./core/state.ts";
@@ -36,7 +35,7 @@ interface Versioned extends MemberReport {
 
 /**
  * The request is the version that the caller has. The response is `null` if that is current. A large
- * probe sends padding instead, which every release takes for an outdated version.
+ * probe sends padding instead, which the peer takes for an outdated version.
  */
 const PROBE = jsonMethod<number | string, (Versioned & { readonly padding?: string }) | null>(
   "probe",
@@ -113,7 +112,7 @@ export class PeerMonitor {
     this.#probes.suspect(member);
   }
 
-  /** A live member's latest report. Members of protocol level 1 send none. */
+  /** A live member's latest report. */
   reportOf(member: MemberId): MemberReport | undefined {
     return member === this.#context.local.member ? this.#own : this.#reports.get(member);
   }
@@ -210,7 +209,7 @@ export class PeerMonitor {
   #probe(elapsedMs: number): void {
     const { state, local } = this.#context;
     // Without a quorum the member list may be stale, and the fault is likely this member's own.
-    const live = this.#options.probes && hasFeature(state, "quarantines") && local.hasQuorum
+    const live = this.#options.probes && local.hasQuorum
       ? state.members.filter(({ id, session }) => session !== undefined && id !== local.member)
       : [];
     const sessions = new Map(live.map(({ id, session }) => [id, session!.number]));

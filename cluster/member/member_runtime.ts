@@ -27,7 +27,7 @@ import { LazyHeld } from "../coordination/lazy_held.ts";
 import { type Held, Leaderships } from "../coordination/leaderships.ts";
 import { ShutdownWork } from "../coordination/shutdown_work.ts";
 import { Calls } from "../../kit/calls.ts";
-import { isPageRequest, PAGE } from "./handoff/entries.ts";
+import { PAGE } from "./handoff/entries.ts";
 import { createSender } from "./handoff/provider_transfer.ts";
 import type { PartitionSender } from "./handoff/sender.ts";
 import { SoleReplicas } from "./handoff/sole_replicas.ts";
@@ -42,17 +42,14 @@ import type { Transfer } from "../store/transfer.ts";
 import type { MemberRpc } from "../../transport/rpc/member_rpc.ts";
 import { hasApplicationData, type ResolvedOptions } from "./resolved_options.ts";
 import type { Strategy, StrategyOptions } from "../coordination/strategy.ts";
-import { isTopicRequest } from "./compat/topics.ts";
 import { Views } from "../coordination/view.ts";
-import { featureOf, permits } from "../coordination/core/levels.ts";
-import { upgradePending } from "../coordination/protocol.ts";
 import type { Endpoint } from "../coordination/engine.ts";
 import type { ApplicationThread } from "../coordination/member_context.ts";
 import type { MemberEngine } from "./runtime_context.ts";
 import { Components } from "../coordination/components.ts";
 import { memberHealth } from "./monitoring/member_health.ts";
 import type { MemberRuntimeOptions } from "./runtime_options.ts";
-import { createMemberRpc } from "./runtime_rpc.ts";
+import { createMemberRpc, isTopicRequest } from "./runtime_rpc.ts";
 import { RuntimeDriver } from "./runtime_driver.ts";
 import { implement, type Implementation, type Service, type ServiceContext } from "./service.ts";
 
@@ -158,8 +155,6 @@ export class MemberRuntime implements DataContext, MemberEngine {
           ? Promise.reject(this.calls.errorOf("respond"))
           : isTopicRequest(request)
           ? this.rpc.handle(request.topic, request.question)
-          : isPageRequest(request)
-          ? this.sender.handle(request)
           : this.data.report(request as ReplicaQuery),
     });
     this.protocols = this.strategy.protocols;
@@ -268,9 +263,6 @@ export class MemberRuntime implements DataContext, MemberEngine {
   }
 
   async propose(command: Command, signal?: AbortSignal): Promise<Outcome> {
-    if (!permits(this.state, command)) {
-      throw upgradePending(this.state, `commit ${command.type}`, featureOf(command));
-    }
     let outcome: Outcome;
     try {
       outcome = await this.strategy.propose(command, signal);

@@ -4,6 +4,7 @@ import type { Logger } from "../../kit/logger.ts";
 import type { Registry } from "../../metrics/registry.ts";
 import type { ClientTlsOptions } from "../../transport/http2.ts";
 import { backendOf, type Coordination } from "../coordination/coordination.ts";
+import { MIN_PROTOCOL } from "../coordination/core/levels.ts";
 import type { Profile } from "../coordination/core/state.ts";
 import type { MemberHooks } from "./hook_calls.ts";
 import type { DataProvider } from "./handoff/provider.ts";
@@ -78,7 +79,7 @@ export function profileOf(
     minReplicas,
     hasAppData: hasApplicationData({ hooks, provide }),
     durable,
-    protocols: [1, maxProtocol],
+    protocols: [MIN_PROTOCOL, maxProtocol],
   };
 }
 

@@ -1,4 +1,5 @@
 import type { Command } from "../coordination/core/commands.ts";
+import { needsMigration } from "../coordination/core/migration.ts";
 import {
   hasOnlyDurableReplica,
   memberOf,
@@ -117,7 +118,7 @@ export class RuntimeDriver {
     const { strategy, soleReplicas, observe } = runtime;
     if (this.isClosed || strategy === undefined) return;
     const own = memberOf(state, strategy.member)?.session?.number;
-    this.isCurrent ||= own !== undefined && own === strategy.session;
+    this.isCurrent ||= own !== undefined && own === strategy.session && !needsMigration(state);
     if (!this.isCurrent || state === runtime.state) return;
     const view = runtime.view = this.#views.of(soleReplicas.forView(state), runtime.name);
     runtime.state = state;

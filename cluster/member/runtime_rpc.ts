@@ -3,13 +3,11 @@
  *
  * @module
  */
-import { hasFeature } from "../coordination/core/features.ts";
 import { MemberRpc } from "../../transport/rpc/member_rpc.ts";
-import { PAGE } from "./handoff/entries.ts";
 import type { RuntimeContext } from "./runtime_context.ts";
 import type { MemberRuntimeOptions } from "./runtime_options.ts";
 
-/** Until all members support binary RPC, requests go through the strategy. */
+/** Opens the member's binary RPC. */
 export function createMemberRpc(runtime: RuntimeContext, options: MemberRuntimeOptions): MemberRpc {
   const { clock, logger } = runtime;
   return new MemberRpc({
@@ -21,9 +19,12 @@ export function createMemberRpc(runtime: RuntimeContext, options: MemberRuntimeO
     faults: options.faults,
     onError: (error, peer) =>
       logger.error("a member's message could not be handled", { peer, error }),
-    fallback: (addr, topic, question) =>
-      hasFeature(runtime.state, "binaryRpc")
-        ? undefined
-        : runtime.strategy.request(addr, topic === PAGE.name ? question : { topic, question }),
   });
+}
+
+/** Whether a request is a call of a method over the control plane's RPC, as a member of 0.9.0 sends until it has joined. */
+export function isTopicRequest(
+  request: unknown,
+): request is { readonly topic: string; readonly question: unknown } {
+  return typeof (request as { readonly topic?: unknown } | undefined)?.topic === "string";
 }

@@ -12,7 +12,7 @@ import type { Algorithm } from "../../shard/placement.ts";
 
 /**
  * The tags that decide which peers own keys, and how many. All nodes that look up owners need the
- * same settings, and every node of the cluster needs version 0.5.0 or later.
+ * same settings.
  *
  * @example Usage
  * ```ts

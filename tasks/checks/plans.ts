@@ -111,7 +111,9 @@ export function ciPlan(seed: number, options: { each: boolean } = { each: false 
     released: [
       build,
       task("realtime", "released stored"),
-      task("realtime", `released upgrade ${last} --only directories`, { after: build.name }),
+      ...["directories", "levels"].map((kind) =>
+        task("realtime", `released upgrade ${last} --only ${kind}`, { after: build.name })
+      ),
       task("background", "released surface", ONLINE),
     ],
     static: [
@@ -203,21 +205,16 @@ function staticJobs(buildLane: Lane): Job[] {
 }
 
 function releasedJobs(): Job[] {
-  const upgrades = RELEASES.flatMap((release) => {
-    // At the lowest priority, `npm ci` would time out beside the upgrades from earlier releases.
-    const build = task("realtime", `released build --release ${release.name}`, ONLINE);
-    return [
-      build,
-      ...upgradesOf(release).map((kind) =>
-        task("realtime", `released upgrade --release ${release.name} --only ${kind}`, {
-          after: build.name,
-        })
-      ),
-    ];
-  });
+  const last = RELEASES.at(-1)!;
+  const build = task("realtime", `released build --release ${last.name}`, ONLINE);
   return [
     ...RUNTIMES.map((name) => task("realtime", `released stored --runtime ${name}`)),
-    ...upgrades,
+    build,
+    ...upgradesOf(last).map((kind) =>
+      task("realtime", `released upgrade --release ${last.name} --only ${kind}`, {
+        after: build.name,
+      })
+    ),
     task("background", "released surface", ONLINE),
   ];
 }

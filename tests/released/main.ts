@@ -5,7 +5,7 @@
  * - `surface`: no export, member, option, CLI flag or task was removed or needs more arguments.
  * - `stored`: their directories, backups and PostgreSQL dumps open whole, on Deno or `--runtime`.
  *   The working tree itself writes the fixtures that no release has yet.
- * - `upgrade`: rolling upgrades under load from their real builds, with their clients and CLI.
+ * - `upgrade`: rolling upgrades under load from the last one's real build, with its clients and CLI.
  * - `build`: only builds them, which needs the git history and an npm registry.
  * - `record`: writes the surfaces and fixtures that are missing in `testdata/`.
  *
@@ -36,6 +36,7 @@ import {
 } from "./releases.ts";
 import { breakingChanges, type Surface } from "./surface.ts";
 import { upgradeCluster } from "./upgrade/cluster.ts";
+import { upgradeLevels } from "./upgrade/levels.ts";
 import { upgradeModules } from "./upgrade/modules.ts";
 
 const ACTION = "check releases";
@@ -74,6 +75,7 @@ const PARTS: Readonly<Record<string, (release: Release) => readonly Check[]>> = 
       const current = [];
       for (const on of RUNTIMES) current.push(await currentBuild(on));
       const upgrade = { ...release, released: await releasedBuild(release), current };
+      if (name === "levels") return upgradeLevels(upgrade);
       return name === "modules" ? upgradeModules(upgrade) : upgradeCluster(name, upgrade);
     }]),
   build: (release) => [["package", async () => void await releasedBuild(release)]],

@@ -36,8 +36,10 @@ const FIXTURES = {
   levels: [9, 9],
 } as const;
 
+const UPGRADES = ["modules", "memory", "directories", "rollback", "postgres", "levels"] as const;
+
 export type FixtureName = keyof typeof FIXTURES;
-export type UpgradeName = "modules" | "memory" | "directories" | "rollback" | "postgres";
+export type UpgradeName = typeof UPGRADES[number];
 
 export function fixturesOf({ protocol }: Release): readonly FixtureName[] {
   return fixturesWhere(([min, max = Infinity]) => min <= protocol && protocol <= max);
@@ -54,9 +56,7 @@ function fixturesWhere(fits: (protocols: readonly [number, number?]) => boolean)
 
 /** The kinds of rolling upgrade from a release. Only the last one has any. */
 export function upgradesOf(release: Release): readonly UpgradeName[] {
-  return release === RELEASES.at(-1)
-    ? ["modules", "memory", "directories", "rollback", "postgres"]
-    : [];
+  return release === RELEASES.at(-1) ? UPGRADES : [];
 }
 
 /** The path of a file that was recorded from a release. */

@@ -75,7 +75,7 @@ export class Protocols implements AsyncDisposable {
     return this.#open(name, name);
   }
 
-  /** Like {@link transport}, but without a name prefix, for compatibility with earlier releases. */
+  /** Like {@link transport}, but without a name prefix, as `Node` and `RaftNode` speak by themselves. */
   unnamed(protocol: Unnamed): Transport {
     return this.#open(`:${protocol}`, undefined);
   }

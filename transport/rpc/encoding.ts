@@ -208,7 +208,7 @@ export class Reader {
     }
   }
 
-  /** Whether the message has unread bytes. Earlier releases omit the fields that were added at its end. */
+  /** Whether the message has unread bytes. Optional fields stand at its end. */
   get hasMore(): boolean {
     return this.#at < this.#end;
   }

@@ -20,12 +20,6 @@ export interface MemberRpcOptions extends Omit<ConnectionOptions, "services"> {
   readonly transport: Pick<Transport, "dial" | "serve">;
   /** Where peers reach this member. */
   readonly addr: string;
-  /** Sends a request in protocol 1, while the cluster is at that level. */
-  readonly fallback?: (
-    addr: string,
-    method: string,
-    request: unknown,
-  ) => Promise<unknown> | undefined;
 }
 
 /** The connections and services of one member. It dials at most one stream per peer and lane. */
@@ -65,7 +59,7 @@ export class MemberRpc {
     });
   }
 
-  /** Handles a request from this member itself, or one of protocol 1. */
+  /** Handles a request from this member itself, or one that came over another RPC. */
   async handle(method: string, request: unknown): Promise<unknown> {
     const respond = this.#responders.get(method);
     if (respond === undefined) throw new NoResponseError(`This member does not serve ${method}`);
@@ -99,10 +93,9 @@ export class MemberRpc {
     if (addr === this.#options.addr && this.#responders.has(method.name)) {
       return this.handle(method.name, request) as Promise<Res>;
     }
-    return this.#options.fallback?.(addr, method.name, request) as Promise<Res> | undefined ??
-      new Promise((resolve, reject) =>
-        this.connect(addr, method.lane).call(method, request, { resolve, reject })
-      );
+    return new Promise((resolve, reject) =>
+      this.connect(addr, method.lane).call(method, request, { resolve, reject })
+    );
   }
 
   /** The connection of a lane, dialled if there is none. */

@@ -8,15 +8,14 @@ import {
   ACCEPTED,
   CHALLENGE,
   HandshakeStream,
-  NEEDS_ENCRYPTION,
   NEEDS_SECRET,
   NO_SECRET,
   NONCE_BYTES,
+  OLD_HANDSHAKE,
   SECRET,
   UNEXPECTED_SECRET,
   WRONG_SECRET,
 } from "../secure/handshake_stream.ts";
-import { acceptHmac, dialHmac } from "../secure/hmac_handshake.ts";
 import { deriveKey } from "../secure/keys.ts";
 import {
   acceptNoise,
@@ -34,7 +33,7 @@ const REASONS: ReadonlyMap<number, string> = new Map([
   [NEEDS_SECRET, "needs the cluster's secret: give it as 'secret' or CLUSTER_SECRET"],
   [UNEXPECTED_SECRET, "belongs to a cluster without a secret"],
   [WRONG_SECRET, "has another secret"],
-  [NEEDS_ENCRYPTION, "cannot encrypt, and 'encryption' is required: upgrade @ck/cluster on it"],
+  [OLD_HANDSHAKE, "runs a release before 0.4.0: upgrade @ck/cluster on it to 0.9.0 first"],
 ]);
 
 /**
@@ -49,6 +48,9 @@ const PROTOCOLS = {
 
 /** The peer rejected this member's secret, or failed to authenticate. */
 export class SecretError extends UnreachableError {}
+
+/** The peer has answered with the handshake of releases before 0.4.0, which this one does not speak. */
+export class OldHandshakeError extends SecretError {}
 
 /** Options of {@link secured}. */
 export interface SecuredOptions {
@@ -75,7 +77,6 @@ export interface SecuredTransport extends Transport {
 }
 
 interface Settings extends NoiseSettings {
-  readonly secrets: readonly string[];
   readonly opening: readonly number[];
 }
 
@@ -87,7 +88,6 @@ export function secured(transport: Transport, options: SecuredOptions): SecuredT
   const guard = routeGuardOf(transport);
   if (guard !== undefined && secret !== undefined) guard.hasSecret = true;
   const settings: Settings = {
-    secrets,
     opening,
     keys: secrets.map((one) => deriveKey(one, protocol)),
     encryption: options.encryption ?? "preferred",
@@ -144,7 +144,10 @@ export function secured(transport: Transport, options: SecuredOptions): SecuredT
       if (outcome.status === ACCEPTED) return established(stream, outcome, dialOptions?.signal);
       const reason = REASONS.get(outcome.status) ??
         (protocol === "cluster" ? "is not a cluster member" : "has no secret");
-      throw new SecretError(to, `${to} ${reason}`);
+      throw new (outcome.status === OLD_HANDSHAKE ? OldHandshakeError : SecretError)(
+        to,
+        `${to} ${reason}`,
+      );
     } catch (cause) {
       conn.abort(cause);
       if (cause instanceof UnreachableError) throw cause;
@@ -174,8 +177,8 @@ export function secured(transport: Transport, options: SecuredOptions): SecuredT
 }
 
 async function dialHandshake(stream: HandshakeStream, settings: Settings): Promise<Outcome> {
-  const { secrets, opening, encryption } = settings;
-  if (secrets.length === 0) {
+  const { keys, opening } = settings;
+  if (keys.length === 0) {
     await stream.conn.write(Uint8Array.of(NO_SECRET));
     return withoutNoise((await stream.take(1))[0]!, settings);
   }
@@ -183,17 +186,15 @@ async function dialHandshake(stream: HandshakeStream, settings: Settings): Promi
   await stream.conn.write(Uint8Array.of(...opening, ...offer));
   const status = (await stream.take(1))[0]!;
   if (status === CHALLENGE) return await dialNoise(stream, settings, offer);
-  if (status !== ACCEPTED) return { status };
-  if (encryption === "required") return { status: NEEDS_ENCRYPTION };
-  return withoutNoise(await dialHmac(stream, secrets, offer), settings);
+  return { status: status === ACCEPTED ? OLD_HANDSHAKE : status };
 }
 
 /** The caller sends a refusal. */
 async function acceptHandshake(stream: HandshakeStream, settings: Settings): Promise<Outcome> {
-  const { secrets, opening, encryption } = settings;
+  const { keys, opening } = settings;
   const first = await stream.take(opening.length);
   const hasSecret = opening.every((byte, at) => first[at] === byte);
-  if (secrets.length === 0) {
+  if (keys.length === 0) {
     if (hasSecret) return { status: UNEXPECTED_SECRET };
     if (first[0] !== NO_SECRET) throw new Error("The peer is not a cluster member");
     await stream.conn.write(Uint8Array.of(ACCEPTED));
@@ -201,9 +202,7 @@ async function acceptHandshake(stream: HandshakeStream, settings: Settings): Pro
   }
   if (!hasSecret) return { status: NEEDS_SECRET };
   const nonce = await stream.take(NONCE_BYTES);
-  if (isOffer(nonce)) return await acceptNoise(stream, settings, nonce);
-  if (encryption === "required") return { status: NEEDS_ENCRYPTION };
-  return withoutNoise(await acceptHmac(stream, secrets, nonce), settings);
+  return isOffer(nonce) ? await acceptNoise(stream, settings, nonce) : { status: OLD_HANDSHAKE };
 }
 
 function withoutNoise(status: number, { hasTls }: Settings): Outcome {
@@ -211,7 +210,7 @@ function withoutNoise(status: number, { hasTls }: Settings): Outcome {
 }
 
 function refusalMessage(status: number): string {
-  return status === NEEDS_ENCRYPTION
+  return status === OLD_HANDSHAKE
     ? `refused a peer that ${REASONS.get(status)}`
     : "refused a stream without the cluster's secret";
 }

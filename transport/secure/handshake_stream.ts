@@ -17,7 +17,7 @@ export const NEEDS_SECRET = 2;
 export const UNEXPECTED_SECRET = 3;
 export const WRONG_SECRET = 4;
 export const CHALLENGE = 5;
-export const NEEDS_ENCRYPTION = 6;
+export const OLD_HANDSHAKE = 6;
 
 export const NONCE_BYTES = 16;
 export const PROOF_BYTES = 32;

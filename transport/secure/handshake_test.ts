@@ -4,20 +4,19 @@ import { Buffer } from "node:buffer";
 import { describe, it } from "node:test";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { memoryNetwork } from "../memory/memory.ts";
-import { SecretError, secured, type SecuredOptions } from "../rpc/secret.ts";
+import { OldHandshakeError, SecretError, secured, type SecuredOptions } from "../rpc/secret.ts";
 import { type Conn, ConnResetError, UnreachableError } from "../transport.ts";
 import { NEW, OLD, Wire } from "./_harness.ts";
 import {
   ACCEPTED,
   CHALLENGE,
   HandshakeStream,
-  NEEDS_ENCRYPTION,
   newNonce,
+  OLD_HANDSHAKE,
   SECRET,
   UNEXPECTED_SECRET,
   WRONG_SECRET,
 } from "./handshake_stream.ts";
-import { acceptHmac, dialHmac } from "./hmac_handshake.ts";
 import { ROUTE_GUARD, RouteGuard } from "./route_guard.ts";
 import { CIPHERS } from "./_harness_fuzz.ts";
 import { deriveKey } from "./keys.ts";
@@ -163,49 +162,22 @@ describe("the Noise handshake", () => {
 });
 
 describe("a peer with the HMAC handshake", () => {
-  for (const encryption of ["preferred", "required"] as const) {
-    const isRefused = encryption === "required";
-    const title = `is ${isRefused ? "refused" : "served"} if encryption is ${encryption}`;
+  it("is refused as the dialler, and the log says to upgrade it", async () => {
+    await using peers = pair();
+    const stream = new HandshakeStream(await peers.raw.dial("b:1"));
+    await stream.conn.write(Uint8Array.of(SECRET, ...newNonce()));
+    assertEquals((await stream.take(1))[0], OLD_HANDSHAKE);
+    assertMatch(peers.refusals.join(), /before 0.4.0: upgrade/);
+    assertEquals(peers.accepted, []);
+  });
 
-    it(`${title}, as the dialler`, async () => {
-      for (const secrets of [[OLD], [NEW, OLD]]) {
-        await using peers = pair({}, { encryption, acceptedSecrets: [NEW] });
-        const stream = new HandshakeStream(await peers.raw.dial("b:1")), nonce = newNonce();
-        await stream.conn.write(Uint8Array.of(SECRET, ...nonce));
-        assertEquals((await stream.take(1))[0], isRefused ? NEEDS_ENCRYPTION : ACCEPTED);
-        if (isRefused) assertMatch(peers.refusals.join(), /upgrade/);
-        else assertEquals(await dialHmac(stream, secrets, nonce), ACCEPTED);
-      }
-    });
-
-    it(`${title}, as the acceptor, and only with the same secret`, async () => {
-      for (const secret of [OLD, NEW]) {
-        await using peers = pair({ encryption });
-        peers.raw.serve({
-          packet() {},
-          async connection(conn) {
-            const stream = new HandshakeStream(conn);
-            const status = await acceptHmac(stream, [secret], (await stream.take(17)).slice(1));
-            assertEquals(status, ACCEPTED);
-            await conn.write(BYTES);
-            peers.accepted.push(conn);
-          },
-        });
-        const dialling = peers.a.dial("raw:1");
-        if (isRefused || secret === NEW) {
-          await assertRejects(
-            () => dialling,
-            SecretError,
-            isRefused ? "cannot encrypt" : "another secret",
-          );
-          assertEquals(peers.accepted, []);
-        } else {
-          assertEquals(await (await dialling).read(), BYTES);
-          assertEquals(peers.a.unencryptedConnections, 1);
-        }
-      }
-    });
-  }
+  it("is recognized by its first byte as the acceptor, whatever the encryption", async () => {
+    for (const encryption of ["preferred", "required", "off"] as const) {
+      await using peers = pair({ encryption });
+      peers.raw.serve({ packet() {}, connection: (conn) => conn.write(Uint8Array.of(ACCEPTED)) });
+      await assertRejects(() => peers.a.dial("raw:1"), OldHandshakeError, "before 0.4.0: upgrade");
+    }
+  });
 });
 
 describe("an encrypted stream", () => {

@@ -1,9 +1,8 @@
 /**
  * The negotiation around Noise. `docs/internals/formats.md` shows its four messages.
  *
- * The dialler offers Noise by a marker in the nonce of the HMAC handshake. An older acceptor simply
- * continues that handshake, so no failure ever causes a fallback. All bytes before Noise are its
- * prologue. They include the acceptor's nonce, so a replayed first message proves nothing.
+ * The dialler offers Noise by a marker in its nonce. All bytes before Noise are its prologue. They
+ * include the acceptor's nonce, so a replayed first message proves nothing.
  *
  * @module
  */

@@ -8,7 +8,7 @@ import type { Clock } from "../../../kit/clock.ts";
 import type { Faults } from "../../../kit/faults.ts";
 import type { Logger } from "../../../kit/logger.ts";
 import { Pauses } from "../../../kit/scheduling/clock_waits.ts";
-import { type Command, type Outcome, outdated } from "../core/commands.ts";
+import type { Command, Outcome } from "../core/commands.ts";
 import { partitionsInRecovery } from "../core/replicas/recovery.ts";
 import { ControllerTerm } from "../core/controller_term.ts";
 import type { MemberId, State } from "../core/state.ts";
@@ -24,7 +24,6 @@ import type {
 } from "./messages.ts";
 import { type QueryReplicas, recoverReplicas } from "./replica_recovery.ts";
 import { readLogEnds } from "./replica_query.ts";
-import { permits } from "../core/levels.ts";
 import { intervalOf } from "../core/timing.ts";
 
 /** The consensus log that orders a controller's commands. */
@@ -158,7 +157,6 @@ export class Controller {
       }
       case "command": {
         const { command } = request;
-        if (!permits(this.#options.state(), command)) return { type: "outcome", outcome: outdated };
         const outcome = await this.#propose(
           "atMs" in command ? { ...command, atMs: this.#options.wallMs() } : command,
         );
@@ -223,7 +221,7 @@ export class Controller {
     if (this.#term !== undefined) this.#measureRoundTrips(this.#term);
   }
 
-  /** An empty query serves as a ping in every release. */
+  /** An empty query serves as a ping. */
   #measureRoundTrips({ transferWindow }: ControllerTerm): void {
     const { clock, state, queryReplicas } = this.#options;
     const sentMs = clock.now();

@@ -5,7 +5,6 @@
  */
 import { lineageOf } from "../core/bootstrap/hello.ts";
 import type { Proof } from "../core/deletion.ts";
-import { hasFeature } from "../core/features.ts";
 import { memberOf, type Replica, type State } from "../core/state.ts";
 import type { ConfirmRequest, ControllerResponse } from "./messages.ts";
 import { readLogEnds } from "./replica_query.ts";
@@ -25,9 +24,7 @@ export async function confirmHeld(
   const refused = (detail: string) => ({ type: "refused", reason: "notHeld", detail }) as const;
   const confirmed = (proof: Proof) => ({ type: "confirmed", proof }) as const;
   if (lineageOf(state.cluster) !== lineage) return refused("it belongs to another cluster");
-  if (keepsReplicas && hasFeature(state, "displacedReplicas")) {
-    return confirmed({ reason: "committed", cluster: state.cluster });
-  }
+  if (keepsReplicas) return confirmed({ reason: "committed", cluster: state.cluster });
   const isOwn = (replica: Replica) => replica.member === member;
   const own = [...state.partitions.entries()].filter(([, record]) =>
     record.storeGeneration !== undefined && record.persistedGeneration === undefined &&

@@ -18,7 +18,7 @@ export interface JoinRequest {
   /** The configured value, if any. It must match the cluster's. */
   readonly partitions?: number;
   readonly hash?: string;
-  /** The name is a default that no directory records. Controllers of releases up to 0.8.0 ignore it. */
+  /** The name is a default that no directory records. */
   readonly mayRename?: true;
 }
 
@@ -30,17 +30,17 @@ export interface RenewRequest extends Pick<JoinRequest, "partitions" | "hash"> {
   readonly processId: string;
   /** The previous renewal got no response, or the event loop is slow, so this one must not wait for a batch. */
   readonly urgent?: true;
-  /** Live members that do not respond to this one. Needs level 2. */
+  /** Live members that do not respond to this one. */
   readonly unreachable?: readonly MemberId[];
-  /** The version at which this member's state is stuck. Controllers before protocol 4 ignore it. */
+  /** The version at which this member's state is stuck. */
   readonly staleVersion?: number;
-  /** The longer lease that a slow member asks for. Controllers of releases before 0.5.0 ignore it. */
+  /** The longer lease that a slow member asks for. */
   readonly extendedLeaseMs?: number;
-  /** Only clusters with zones send it. Controllers before protocol 7 ignore it. */
+  /** Only clusters with zones send it. */
   readonly memory?: MemoryReport;
   /** The member's Raft term when it sent this, which may spare the controller a round of heartbeats. */
   readonly term?: number;
-  /** With Raft: the version of the member's state, which may be of another history. Releases up to 0.7.0 send none. */
+  /** With Raft: the version of the member's state, which may be of another history. */
   readonly version?: number;
   /** The member has a replica that was loaded from its disk, and is not compared with another yet. */
   readonly uncompared?: true;
@@ -64,14 +64,14 @@ export interface DepartRequest {
   readonly returns: boolean;
 }
 
-/** Reports that a session's process has dropped its lease and exited. Needs level 3. */
+/** Reports that a session's process has dropped its lease and exited. */
 export interface ExitReport {
   readonly type: "exited";
   readonly cluster: string;
   readonly session: number;
 }
 
-/** Sent by a member with damaged files, before it joins. Controllers before protocol 8 refuse it. */
+/** Sent by a member with damaged files, before it joins. */
 export interface ConfirmRequest {
   readonly type: "confirm";
   /** The lineage of the cluster that the files belong to. */

@@ -1,4 +1,6 @@
 import type { TurnClock } from "../../../kit/scheduling/turn_clock.ts";
+import { levelOf } from "../core/levels.ts";
+import { isAwaited, needsMigration } from "../core/migration.ts";
 import { hasZones } from "../core/replicas/zone_shares.ts";
 import { type Instant, SessionLease } from "../core/sessions/lease.ts";
 import { FailoverBound } from "../core/sessions/lease_extensions.ts";
@@ -11,6 +13,7 @@ import type { Damage } from "../storage/damage.ts";
 import type { StrategyOptions } from "../strategy.ts";
 import type { MemberName } from "./member_name.ts";
 import type { ControllerResponse, JoinRequest } from "./messages.ts";
+import type { OldPeers } from "./old_peers.ts";
 
 /** A member's identity and the cluster that it belongs to. */
 export interface Membership {
@@ -39,6 +42,7 @@ export interface SessionOptions extends StrategyOptions {
   readonly timing: Timing;
   readonly turns: TurnClock;
   readonly identity: Membership;
+  readonly oldPeers: OldPeers;
   /** Whether the member may have a session in its present cluster. @default {it may} */
   readonly mayRenew?: () => boolean;
   /** Called when the controller makes a renewal wait, as for an earlier process's session. */
@@ -101,16 +105,31 @@ export class SessionRenewal {
 
   get requester(): Omit<JoinRequest, "type"> {
     const { identity, profile, partitions, hash } = this.#options;
+    const own = profile();
     return {
       member: identity.member,
       profile: {
-        ...profile(),
+        ...own,
+        ...(isAwaited(identity.state, identity.name.value) &&
+          { protocols: [levelOf(identity.state), own.protocols![1]] as const }),
         leaseMs: this.policy.usualMs,
         ...(identity.origin !== undefined && { origin: identity.origin }),
       },
       ...(partitions !== undefined && { partitions }),
       ...(hash !== undefined && { hash }),
     };
+  }
+
+  /** Whether the member has a state, and that is below the level at which it may have a session. */
+  get awaitsMigration(): boolean {
+    const { state } = this.#options.identity;
+    return state.cluster !== "" && needsMigration(state);
+  }
+
+  /** Whether the member may send requests to the controller. */
+  mayAsk(): boolean {
+    const { identity: { state, name }, oldPeers } = this.#options;
+    return !this.awaitsMigration || (oldPeers.areRuledOut() && isAwaited(state, name.value));
   }
 
   /** Discards the session after a change of cluster. */
@@ -152,7 +171,7 @@ export class SessionRenewal {
   /** Sends one renewal. */
   async renewOnce(group: NonNullable<Membership["group"]>): Promise<void> {
     const { identity, controller, timing, sessionChanged, mayRenew } = this.#options;
-    if (mayRenew?.() === false) return;
+    if (!this.mayAsk() || mayRenew?.() === false) return;
     const sentAt = this.#now(), sentMs = sentAt.monotonicMs;
     const leaseStartMs = this.lease.timeOf(sentAt);
     const { cluster, term } = group;
@@ -175,7 +194,7 @@ export class SessionRenewal {
       ...(isStale && { staleVersion: version }),
     });
     if (group !== identity.group || this.#abandoned || response === undefined) return;
-    if (mayRenew?.() === false) return;
+    if (this.awaitsMigration || mayRenew?.() === false) return;
     if (response.type !== "notController") {
       this.lastContactMs = Math.max(this.lastContactMs, sentMs);
       // Only a response shows that the fault is not an outage of the controller.

@@ -11,7 +11,7 @@ export interface ReplicaQuery {
   readonly partitions: readonly number[];
   /** Leader epochs up to this one are fenced from now on. */
   readonly epoch: number;
-  /** The tag of the generation to which `epoch` belongs. Releases up to 0.6.0 send none. */
+  /** The tag of the generation to which `epoch` belongs. */
   readonly generation?: number;
 }
 
@@ -19,7 +19,7 @@ export interface ReplicaQuery {
 export interface ReplicaReport extends LogReport {
   /** Whether the member also has the application-managed data. */
   readonly hasAppData: boolean;
-  /** The partition's latest recovery when the replica got its id, or 0. Releases up to 0.6.0 send none. */
+  /** The partition's latest recovery when the replica got its id, or 0. A replica that a release up to 0.6.0 stored has none. */
   readonly recoveryVersion?: number | undefined;
 }
 

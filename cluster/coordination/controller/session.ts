@@ -10,11 +10,13 @@ import { StoppedError } from "../../../kit/stopped_error.ts";
 import { Pauses } from "../../../kit/scheduling/clock_waits.ts";
 import type { Command, Ordered, Outcome } from "../core/commands.ts";
 import { ADVERTISE_REMEDY } from "../core/health/address_checks.ts";
+import { isLevelTooLow } from "../core/levels.ts";
 import { subjectsOf } from "../core/reducer/order.ts";
 import { hasSessionEnded } from "../core/state.ts";
 import { CALL_TIMEOUT_MS } from "../core/timing.ts";
 import { ClusterError } from "../errors.ts";
 import { DamageRepair } from "./damage_repair.ts";
+import type { ControllerResponse } from "./messages.ts";
 import { type SessionOptions, SessionRenewal } from "./renewal.ts";
 
 const WARN_INTERVAL_MS = 30_000;
@@ -25,6 +27,8 @@ const NO_MAJORITY = `Cannot change the cluster as no majority answered within ${
 /** The membership of one process. */
 export class MemberSession {
   readonly renewal: SessionRenewal;
+  /** Whether the controller has refused the last join, as the cluster's level is still too low. */
+  isJoinEarly: boolean = false;
   readonly #options: SessionOptions;
   readonly #repair: DamageRepair;
   readonly #started = Promise.withResolvers<void>();
@@ -44,7 +48,7 @@ export class MemberSession {
     const mayRenew = () => !repair.isPending && options.mayRenew?.() !== false;
     this.renewal = new SessionRenewal({ ...options, mayRenew }, (response, cluster) => {
       if (response.type === "gone") void this.transition(() => options.identity.forget(cluster));
-      if (response.type === "refused") this.refuse(this.#refused(response));
+      if (response.type === "refused" && !isEarly(response)) this.refuse(this.#refused(response));
       if (response.type === "wait") options.waits?.();
       if (response.type !== "session") return;
       if (response.number !== this.renewal.forfeited) this.#started.resolve();
@@ -172,7 +176,7 @@ export class MemberSession {
 
   /** Joins a cluster that has a quorum. */
   async join(addrs: readonly string[]): Promise<void> {
-    const { identity, controller, clock, timing } = this.#options;
+    const { identity, controller, clock, timing, oldPeers } = this.#options;
     if (this.#repair.isPending) return void (this.#repair.addrs = addrs);
     let tries = [...addrs];
     for (let attempts = 0; attempts < 100 && tries.length > 0 && !this.#closed; attempts++) {
@@ -180,6 +184,11 @@ export class MemberSession {
       const request = { type: "join", ...this.renewal.requester, ...renaming } as const;
       const response = await controller.requestAt(tries.shift()!, request);
       if (this.#closed) return;
+      this.isJoinEarly = isEarly(response);
+      if (this.isJoinEarly) {
+        oldPeers.suspect();
+        return await this.#pauses.pause(clock, timing.checkMs);
+      }
       switch (response?.type) {
         case "joined":
           identity.name.keep();
@@ -223,6 +232,11 @@ export class MemberSession {
     }
     return new ClusterError(reason, message);
   }
+}
+
+/** Every cluster of 0.9.0 begins at level 1, so such a refusal may last only a moment. */
+function isEarly(response: ControllerResponse | undefined): boolean {
+  return response?.type === "refused" && isLevelTooLow(response.detail);
 }
 
 function isUserCommand(command: Command): boolean {

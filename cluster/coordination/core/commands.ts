@@ -51,7 +51,6 @@ export interface Open {
   readonly processId: string;
   readonly profile: Profile;
   readonly atMs: number;
-  /** Needs level 2. */
   readonly quarantine?: Quarantine;
 }
 
@@ -92,7 +91,7 @@ export interface PartitionChange {
   readonly unreachable?: true;
   /** A live member lost its replica, so nothing waits for it. */
   readonly replicaLost?: true;
-  /** Replaces all replicas by one on this member, which loads it from the database. Needs level 3. */
+  /** Replaces all replicas by one on this member, which loads it from the database. */
   readonly load?: MemberId;
 }
 
@@ -185,7 +184,7 @@ export interface Upgrade {
   readonly level: number;
 }
 
-/** The batch form of {@link BeginStore}. Needs level 2. */
+/** The batch form of {@link BeginStore}. */
 export interface BeginStores {
   readonly type: "storeMany";
   readonly epochs: readonly (readonly [partition: number, epoch: number])[];
@@ -197,7 +196,7 @@ export interface Declared {
   readonly declaredVersion?: number | undefined;
 }
 
-/** One step of reclaiming policies. Needs level 8. */
+/** One step of reclaiming policies. */
 export interface ReclaimPolicies {
   readonly type: "reclaimPolicies";
   readonly kind: PolicyKind;
@@ -209,16 +208,16 @@ export interface ReclaimPolicies {
   readonly cluster?: string;
 }
 
-/** Sets a store's policy, or removes it if it has neither `evict` nor `maxBytes`. Needs level 2. */
+/** Sets a store's policy, or removes it if it has neither `evict` nor `maxBytes`. */
 export interface ConfigureStore extends Omit<StoreRecord, keyof PolicyVersions>, Declared, Ordered {
   readonly type: "configureStore";
-  /** Only `persist` changes. This and `persist` need level 3. */
+  /** Only `persist` changes. */
   readonly keepsLimits?: true;
   /** The store has entries, so it stays persisted when it becomes a cache. */
   readonly hasEntries?: true;
 }
 
-/** Changes a queue's record. An absent field stays as it is. Needs level 3. */
+/** Changes a queue's record. An absent field stays as it is. */
 export interface ConfigureQueue extends Declared, Ordered {
   readonly type: "configureQueue";
   readonly name: string;
@@ -226,18 +225,18 @@ export interface ConfigureQueue extends Declared, Ordered {
   readonly paused?: boolean;
 }
 
-/** Switches persistence in the database on, if all members support it. Needs level 3. */
+/** Switches persistence in the database on, if all members support it. */
 export interface BeginPersistence {
   readonly type: "persist";
 }
 
-/** These leaders have written a complete copy to the database, or loaded one. Needs level 3. */
+/** These leaders have written a complete copy to the database, or loaded one. */
 export interface MarkPersisted {
   readonly type: "persisted";
   readonly epochs: BeginStores["epochs"];
 }
 
-/** Starts or changes a member's quarantine; without `quarantine`, ends it. Needs level 2. */
+/** Starts or changes a member's quarantine; without `quarantine`, ends it. */
 export interface SetQuarantine {
   readonly type: "quarantine";
   readonly member: MemberId;
@@ -245,20 +244,20 @@ export interface SetQuarantine {
   readonly quarantine?: Quarantine;
 }
 
-/** Sets a zone's entry in `State.zoneLimits`, or removes it if `limit` is absent. Needs level 7. */
+/** Sets a zone's entry in `State.zoneLimits`, or removes it if `limit` is absent. */
 export interface LimitZone {
   readonly type: "limitZone";
   readonly zone: string;
   readonly limit?: number;
 }
 
-/** Makes all later versions, and so epochs and fencing tokens, exceed a number. Needs level 2. */
+/** Makes all later versions, and so epochs and fencing tokens, exceed a number. */
 export interface Advance {
   readonly type: "advance";
   readonly past: number;
 }
 
-/** Moves a restore to its next phase. Needs level 2. */
+/** Moves a restore to its next phase. */
 export interface SetRestore {
   readonly type: "restore";
   readonly id: string;
@@ -268,7 +267,7 @@ export interface SetRestore {
   readonly replaces?: string;
 }
 
-/** Ends a session's revocations up to a version: it no longer reads those replicas. Needs level 3. */
+/** Ends a session's revocations up to a version: it no longer reads those replicas. */
 export interface Revoked {
   readonly type: "revoked";
   readonly session: number;
@@ -278,7 +277,7 @@ export interface Revoked {
 /** Commands that members send for individual partitions. Their only failure is `outdated`. */
 export type BatchedCommand = MarkInSync | Release | BeginStore | BeginStores;
 
-/** Independent commands that share one log entry and version. Needs level 2. */
+/** Independent commands that share one log entry and version. */
 export interface Batch {
   readonly type: "batch";
   readonly commands: readonly BatchedCommand[];

@@ -6,7 +6,6 @@
 import { assert } from "../../../kit/pure/assert.ts";
 import { trimOldest } from "../../../kit/pure/trim_oldest.ts";
 import type { Command, End, Evict } from "./commands.ts";
-import { hasFeature } from "./features.ts";
 import { Quarantines } from "./health/quarantines.ts";
 import { isNameOfDirectory, liveHoldersBeside, replacementObstacle } from "./replicas/displaced.ts";
 import { Rebalancer } from "./replicas/rebalancer.ts";
@@ -136,7 +135,6 @@ export class ControllerTerm {
     nowMs: number,
   ): Verdict | undefined {
     const record = memberOf(state, requester.member);
-    // First, since a running member of release 0.1.0 ignores a refusal and would stay ready.
     if (record === undefined) return { type: "gone" };
     const refusal = otherProtocol(state, requester);
     if (refusal !== undefined) return refusal;
@@ -154,12 +152,16 @@ export class ControllerTerm {
     if (requester.uncompared) this.#uncompared.add(record.session);
     else this.#uncompared.delete(record.session);
     if (record.onProbation && !requester.profile.onProbation) this.#established.add(record);
-    const readLease = hasFeature(state, "readLeases") && { readsFrom: state.version };
     if (!this.#sessions.renew(record.session.number, nowMs)) return { type: "wait" };
     assert(!this.#sessions.hasExpired(record.session.number), "an expired session gets no lease");
     const leaseMs = this.#extensions.grant(record, this.#leaseOf(requester), nowMs);
     const extension = leaseMs !== undefined && { leaseMs };
-    return { type: "session", number: record.session.number, ...readLease, ...extension };
+    return {
+      type: "session",
+      number: record.session.number,
+      readsFrom: state.version,
+      ...extension,
+    };
   }
 
   /** The command that lengthens or shortens a member's lease as its renewal asks. It needs no proof of leadership. */
@@ -177,9 +179,7 @@ export class ControllerTerm {
 
   /** The quarantine in which a member's next session starts, if any. */
   admit(state: State, member: MemberId, nowMs: number): Quarantine | undefined {
-    return hasFeature(state, "quarantines")
-      ? this.#quarantines.admit(state, member, nowMs)
-      : undefined;
+    return this.#quarantines.admit(state, member, nowMs);
   }
 
   /** Why a member cannot join now, or `undefined` if it can. */
@@ -270,19 +270,19 @@ export class ControllerTerm {
     if (isPersistenceDue(state)) return { type: "persist" };
     const name = state.members.find((member) => this.#established.has(member))?.name;
     if (name !== undefined) return { type: "update", name, profile: { onProbation: false } };
-    return (hasFeature(state, "quarantines") ? this.#quarantines.next(state, nowMs) : undefined) ??
+    return this.#quarantines.next(state, nowMs) ??
       this.#limitZone(state, nowMs) ?? this.#rebalancer.next(state, nowMs, wallMs);
   }
 
   /** The command that removes a member that is down. It says whether the replicas that remain are in doubt. */
   evict(state: State, what: Pick<Evict, "member" | "reason" | "atMs">): Evict {
-    const uncompared = hasFeature(state, "departureProofs") &&
-      state.members.some(({ session }) => session && this.#uncompared.has(session));
+    const uncompared = state.members.some(({ session }) =>
+      session && this.#uncompared.has(session)
+    );
     return { type: "evict", ...what, ...(uncompared && { uncompared }) };
   }
 
   #limitZone(state: State, nowMs: number): Command | undefined {
-    if (!hasFeature(state, "zoneLimits")) return undefined;
     return this.#zoneLimits.next(state, nowMs, () => this.#rebalancer.planOf(state));
   }
 
@@ -325,7 +325,6 @@ function otherSettings(state: State, { partitions, hash }: Requester): Verdict |
   return detail === undefined ? undefined : { type: "refused", reason: "otherSettings", detail };
 }
 
-/** Version 1 members print the detail of an `otherSettings` refusal. */
 function otherProtocol(state: State, { profile }: Requester): Verdict | undefined {
   const detail = incompatibility(state, profile);
   return detail === undefined ? undefined : { type: "refused", reason: "otherSettings", detail };

@@ -28,7 +28,7 @@ export function generationTag(cluster: string): number {
 
 /**
  * The suffix that records a fork in the successor's id. There it is saved atomically with the
- * recovery, and members of every release pass it on.
+ * recovery.
  */
 export function forkSuffix(parent: string, { term, index }: LogEnd): string {
   return [generationTag(parent), term, index].map((part) => `-${part.toString(36)}`).join("");

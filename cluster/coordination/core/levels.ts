@@ -31,7 +31,6 @@ const COMMAND_FEATURES: Readonly<Record<Command["type"], Feature>> = /* @__PURE_
   pause: "base",
   set: "base",
   store: "base",
-  // If a version 1 member joins first, it skips this command and all others reject it.
   upgrade: "base",
   advance: "versionSkips",
   restore: "backups",
@@ -47,7 +46,7 @@ const COMMAND_FEATURES: Readonly<Record<Command["type"], Feature>> = /* @__PURE_
   reclaimPolicies: "reclaimedPolicies",
 });
 
-/** The cluster's protocol level. With `gossip()` it follows the known members, and can fall. */
+/** The cluster's protocol level. With `gossip()` it follows the known members. */
 export function levelOf(state: State): number {
   return state.level ?? 1;
 }
@@ -78,11 +77,6 @@ export function isKnownCommand({ type }: Command): boolean {
   return Object.hasOwn(COMMAND_FEATURES, type);
 }
 
-/** The feature that a command belongs to. */
-export function featureOf({ type }: Command): Feature {
-  return COMMAND_FEATURES[type];
-}
-
 /** Whether the cluster's level permits a command. */
 export function permits(state: State, { type }: Command): boolean {
   return hasFeature(state, COMMAND_FEATURES[type]);
@@ -101,6 +95,11 @@ export function incompatibility(state: State, member: Announcer): string | undef
     (max < level
       ? `supports at most ${max}: upgrade @ck/cluster on it, or raise its 'maxProtocol'`
       : `needs at least ${min}: upgrade the other members first`);
+}
+
+/** Whether a refusal's detail, which {@link incompatibility} words alike in all releases, says that the level is too low. */
+export function isLevelTooLow(detail: string): boolean {
+  return /^the cluster uses protocol version \d+, and this member needs at least /.test(detail);
 }
 
 /** Validates a received `protocols` field, which version 1 members omit. */

@@ -52,7 +52,7 @@ export interface Session {
   readonly processId: string;
 }
 
-/** Why a member must hold no partitions for now. Needs level 2. */
+/** Why a member must hold no partitions for now. */
 export type Quarantine =
   /** It cannot exchange messages with the members of these names. */
   | { readonly cause: "link"; readonly peers: readonly string[] }
@@ -82,7 +82,7 @@ export interface MemberRecord extends Profile {
    * its leaderships.
    */
   readonly leaving?: "permanently" | "temporarily";
-  /** With `leaving`: it will return with its Raft log, so only a spare or its eviction takes its vote. Needs level 8. */
+  /** With `leaving`: it will return with its Raft log, so only a spare or its eviction takes its vote. */
   readonly keepsVote?: true;
   /** It is drained by the controller, and is not ready. */
   readonly quarantine?: Quarantine;
@@ -104,7 +104,7 @@ export interface Replica {
   readonly addedVersion: number;
 }
 
-/** An in-sync replica on a disk without which its member has started. Needs level 8. */
+/** An in-sync replica on a disk without which its member has started. */
 export interface DisplacedReplica extends Replica {
   /** An incarnation whose directory has this origin takes the replica back. */
   readonly origin?: number;
@@ -120,7 +120,7 @@ export interface PartitionRecord {
   readonly lagging: readonly Replica[];
   /**
    * The version since which the last of `lagging` has been `adding`, in one session. Set if members
-   * have application data, which only that replica may then copy. Needs level 8.
+   * have application data, which only that replica may then copy.
    */
   readonly addingVersion?: number;
   /** Never empty. Until the partition has a leader again, it does not continue without one of them or of `inSync`. */
@@ -142,7 +142,7 @@ export interface PartitionRecord {
   readonly lossVersion?: number;
   /** Set once it can be loaded from the database: its `storeGeneration` at that time, which loads do not change. */
   readonly persistedGeneration?: number;
-  /** The database may have no copy yet, so a load that finds none has lost nothing. Needs level 4. */
+  /** The database may have no copy yet, so a load that finds none has lost nothing. */
   readonly unwritten?: true;
   /** Its only replica is being loaded from the database. */
   readonly loading?: true;
@@ -171,9 +171,9 @@ export interface Departed {
   readonly reason: "left" | "evicted" | "removed";
   /** Its last contact, in the controller's wall time. */
   readonly lastSeenMs: number;
-  /** The incarnation that departed. Needs level 8. */
+  /** The incarnation that departed. */
   readonly incarnation?: number;
-  /** The remaining replicas had just been loaded, and may lack writes that it has. Needs level 8. */
+  /** The remaining replicas had just been loaded, and may lack writes that it has. */
   readonly uncompared?: true;
 }
 
@@ -189,7 +189,7 @@ export interface SettingRecord {
   readonly version: number;
 }
 
-/** What allows a policy to be reclaimed and restored. Needs level 8. */
+/** What allows a policy to be reclaimed and restored. */
 export interface PolicyVersions {
   /** The version that first committed it. It is absent if a process that cannot restore it may rely on it. */
   readonly declaredVersion?: number;
@@ -218,7 +218,7 @@ export interface StoreRecord extends PolicyVersions {
 export interface QueuePolicy {
   /** Active tasks of one key. */
   readonly concurrency?: number;
-  /** The tasks of a key run by priority, not in order. Needs level 4. */
+  /** The tasks of a key run by priority, not in order. */
   readonly ordered?: false;
   /** Claims of one key. */
   readonly rate?: { readonly limit: number; readonly windowMs: number };
@@ -228,7 +228,7 @@ export interface QueuePolicy {
   readonly maxBytes?: number;
 }
 
-/** A queue that has a policy or is paused. Needs level 3. */
+/** A queue that has a policy or is paused. */
 export interface QueueRecord extends PolicyVersions {
   readonly name: string;
   readonly policy: QueuePolicy;
@@ -237,7 +237,7 @@ export interface QueueRecord extends PolicyVersions {
 
 /**
  * In-sync replicas that were removed from a live member, which may still serve reads from them.
- * Their partitions commit nothing until it has confirmed, or its read lease has expired. Needs level 3.
+ * Their partitions commit nothing until it has confirmed, or its read lease has expired.
  */
 export interface Revocation {
   readonly session: number;
@@ -273,12 +273,12 @@ export interface State {
   readonly pinned?: readonly (readonly [partition: number, member: MemberId])[];
   /**
    * The zones that lack the memory for their share, each with the replicas that its members take
-   * per unit of weight. The empty name stands for the members without a zone. Needs level 7.
+   * per unit of weight. The empty name stands for the members without a zone.
    */
   readonly zoneLimits?: readonly (readonly [zone: string, limit: number])[];
   /** Bounded deduplication table: each process's last write of a setting. */
   readonly deduplication?: readonly (readonly [writer: string, sequence: number])[];
-  /** Bounded, oldest first. Every client declares policies, so those cannot displace the others. Needs level 8. */
+  /** Bounded, oldest first. Every client declares policies, so those cannot displace the others. */
   readonly orders?: Readonly<Partial<Record<"policies" | "others", readonly OrderRecord[]>>>;
   /** Bounded, oldest first. */
   readonly departed: readonly Departed[];
@@ -297,14 +297,11 @@ export interface State {
   readonly queues?: readonly QueueRecord[];
   /** Set once data is persisted in the database: the last version that changed which stores are. */
   readonly persistence?: number;
-  /** Set when it shrinks below three members, so that they keep comparing their clocks. Needs level 7. */
+  /** Set when it shrinks below three members, so that they keep comparing their clocks. */
   readonly hadThreeMembers?: true;
-  /** A policy has been reclaimed or dropped, so a name without a record may have had one. Needs level 8. */
+  /** A policy has been reclaimed or dropped, so a name without a record may have had one. */
   readonly hasReclaimed?: true;
-  /**
-   * The latest ranges that `advance` has skipped, oldest first. No command depends on them, so they
-   * need no level: releases up to 0.7.0 merely add none.
-   */
+  /** The latest ranges that `advance` has skipped, oldest first. No command depends on them. */
   readonly gaps?: readonly VersionGap[];
 }
 

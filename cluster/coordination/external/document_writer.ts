@@ -10,9 +10,8 @@ import type { Clock } from "../../../kit/clock.ts";
 import type { Faults } from "../../../kit/faults.ts";
 import type { Logger } from "../../../kit/logger.ts";
 import type { Command, Outcome } from "../core/commands.ts";
-import { reduce } from "../core/reducer/reduce.ts";
 import type { ControllerKey } from "./controller_key.ts";
-import { type Document, withState } from "./core/history.ts";
+import { type Document, withCommand } from "./core/history.ts";
 import { changesOf, type Keys } from "./document.ts";
 import type { Timing } from "../core/timing.ts";
 
@@ -132,9 +131,8 @@ export class DocumentWriter {
     let document = before;
     const outcomes = commands.map((command): Outcome => {
       try {
-        const { state } = document;
-        const reduced = reduce(state, command, state.version + 1 - state.baseVersion);
-        document = withState(document, reduced.state);
+        const reduced = withCommand(document, command);
+        document = reduced.document;
         return reduced.outcome;
       } catch (error) {
         // Only the controller reduces, so a refusal cannot make members diverge.

@@ -4,7 +4,6 @@
  * @module
  */
 import { runStep } from "../../../kit/faults.ts";
-import { hasFeature } from "../core/features.ts";
 import type { KeyValueError, Mirror } from "./key_value.ts";
 import { memberNamed, memberOf, type State } from "../core/state.ts";
 import type { ClusterError } from "../errors.ts";
@@ -17,12 +16,14 @@ import type { LocalState } from "./local_state.ts";
 import type { ExternalStrategyOptions } from "./strategy_options.ts";
 import { isUnreachableForMajority, newestLost, type SurveyRequest } from "./survey.ts";
 import { Term, type TermOptions } from "./term.ts";
-import { incompatibility, levelOf, supports } from "../core/levels.ts";
+import { incompatibility, levelOf } from "../core/levels.ts";
+import type { OldPeers } from "../controller/old_peers.ts";
 
 /** Options of {@link Election}. */
 export interface ElectionOptions
   extends ExternalStrategyOptions, Pick<TermOptions, "queryReplicas"> {
   readonly localState: LocalState;
+  readonly oldPeers: OldPeers;
   /** The clock by which it gives up on a controller. */
   readonly turns: ElectionOptions["clock"];
   /** Resolves with `undefined` when there is no answer. */
@@ -109,6 +110,12 @@ export class Election {
     return this.#mirror.entries.get(key);
   }
 
+  /** The stored state, unless the service has lost it or gone back to a lower level. */
+  get newestState(): State {
+    const [own, stored] = [this.#options.localState.state, this.#stored?.state];
+    return stored !== undefined && levelOf(stored) >= levelOf(own) ? stored : own;
+  }
+
   get obstacle(): Obstacle | undefined {
     return this.#obstacle;
   }
@@ -138,7 +145,7 @@ export class Election {
 
   /** @param reachedMs When a controller last answered this member, on the clock `turns`. */
   tick(reachedMs: number): void {
-    const { clock, timing, localState: { state, member } } = this.#options;
+    const { clock, timing, oldPeers, localState: { state, member } } = this.#options;
     const { problem, lastContactMs } = this.#mirror;
     if (this.#closed || this.#term !== undefined || this.#obstacle?.recoverable === false) return;
     if (!this.#isRead && problem === undefined) return;
@@ -150,8 +157,6 @@ export class Election {
     this.#askForHeartbeat();
     const own = memberOf(state, member);
     const controller = this.#holder && memberNamed(state, this.#holder.name);
-    // A version 1 member ignores the level, and admits itself if it finds the key free.
-    const isOutdated = controller !== undefined && !supports(controller, levelOf(state));
     // A new process that has continued a stale state will not write back, and loads stale data within a lease.
     const isStale = this.#obstacle !== undefined && controller === undefined &&
       this.#checks.admission.isProven;
@@ -160,12 +165,12 @@ export class Election {
       slow: clock.now() - lastContactMs > timing.renewalMs + timing.takeoverMs,
       holder: isStale ? undefined : this.#holder?.id,
       beat: this.#holder?.beat ?? 0,
-      lost: this.#obstacle !== undefined || isOutdated,
+      lost: this.#obstacle !== undefined,
       role: own === undefined ? "new" : own.leaving === undefined ? "member" : "leaving",
       others: state.members.some((one) => one !== own && one.session !== undefined),
       reachedMs,
     }, this.#options.turns.now());
-    if (!mayTake) return;
+    if (!mayTake || (this.newestState.cluster !== "" && !oldPeers.areRuledOut())) return;
     if (step === "take") this.#take();
     else if (step === "poll") this.#poll(this.#holder!).catch(this.#options.fail);
   }
@@ -184,9 +189,9 @@ export class Election {
   /** Without it, a join would wait for up to an eighth of the controller's lease. */
   #askForHeartbeat(): void {
     const { survey, leaseMs } = this.#options;
-    const [holder, state] = [this.#holder, this.#stored?.state];
+    const holder = this.#holder;
     if (holder === undefined || holder.id === this.#askedHolder || this.#trustsHolder) return;
-    if (state === undefined || !hasFeature(state, "heartbeatRequests")) return;
+    if (this.#stored === undefined) return;
     this.#askedHolder = holder.id;
     survey(holder.addr, { type: "beat", holder: holder.id }, leaseMs).then((response) => {
       if (response === true) this.#respondingAddr = holder.addr;
@@ -228,7 +233,10 @@ export class Election {
     const standing = compareHistory(state, stored);
     const { cluster, partitions, hash } = stored?.state ?? state;
     const fits = partitions.length === state.partitions.length && hash === state.hash;
-    const problem = stored && incompatibility(stored.state, this.#options.profile());
+    const own = this.#options.profile();
+    // A level that is too low is no obstacle, since a controller migrates it.
+    const problem = stored &&
+      incompatibility(stored.state, { ...own, protocols: [1, own.protocols![1]] });
     if (standing === "follows" && problem !== undefined) {
       return { text: problem, recoverable: false, incompatible: true };
     }

@@ -16,6 +16,7 @@ import { ADVERTISE_REMEDY, type Finding } from "../core/health/address_checks.ts
 import type { MemberId } from "../core/state.ts";
 import { ClusterError } from "../errors.ts";
 import type { MemberRequest, TermRequest } from "../controller/messages.ts";
+import { OldPeers } from "../controller/old_peers.ts";
 import { MemberSession } from "../controller/session.ts";
 import type { ControllerInfo, Durability, Strategy } from "../strategy.ts";
 import { JsonRpc } from "../../../transport/rpc/json/json_rpc.ts";
@@ -28,7 +29,12 @@ import { Election } from "./election.ts";
 import { LocalState } from "./local_state.ts";
 import { ExternalControllerClient } from "./controller_client.ts";
 import type { ExternalStrategyOptions } from "./strategy_options.ts";
-import type { PositionRequest, PositionResponse, SurveyRequest } from "./survey.ts";
+import {
+  oldPeerAt,
+  type PositionRequest,
+  type PositionResponse,
+  type SurveyRequest,
+} from "./survey.ts";
 import { UnreachedReports } from "./unreached_reports.ts";
 import { type Problem, ProblemWarnings } from "./warnings.ts";
 import { TurnClock } from "../../../kit/scheduling/turn_clock.ts";
@@ -54,6 +60,7 @@ export class ExternalStrategy extends SessionStrategy implements Strategy {
   readonly #rpc: JsonRpc;
   readonly #localState: LocalState;
   readonly #election: Election;
+  readonly #oldPeers: OldPeers;
   readonly #controller: ExternalControllerClient;
   protected readonly sessions: MemberSession;
   readonly #warnings: ProblemWarnings;
@@ -90,8 +97,21 @@ export class ExternalStrategy extends SessionStrategy implements Strategy {
       options,
       () => this.sessions.renewal.forget(),
     );
-    const election = this.#election = new Election({
+    const oldPeers: OldPeers = this.#oldPeers = new OldPeers({
       ...options,
+      state: () => election.newestState,
+      addrs: () => [],
+      ask: async (addr) => {
+        const response = await rpc.request(addr, { type: "position" }, {
+          timeoutMs: timing.responseMs,
+        });
+        return oldPeerAt(election.newestState, addr, response as PositionResponse);
+      },
+      refuse: (error) => this.sessions.refuse(error),
+    });
+    const election: Election = this.#election = new Election({
+      ...options,
+      oldPeers,
       turns,
       localState,
       queryReplicas: (addr, request) =>
@@ -103,7 +123,13 @@ export class ExternalStrategy extends SessionStrategy implements Strategy {
     });
     const controller = new ExternalControllerClient({ rpc, election, clock: turns, leaseMs });
     this.#controller = controller;
-    this.sessions = new MemberSession({ ...options, turns, identity: localState, controller });
+    this.sessions = new MemberSession({
+      ...options,
+      turns,
+      identity: localState,
+      controller,
+      oldPeers,
+    });
     this.#warnings = new ProblemWarnings(options.logger, service.name);
     this.#audit = new AccessAudit(options.keyValue, options.logger);
     this.#reports = new UnreachedReports(options.keyValue, options.keys.unreached);
@@ -269,7 +295,7 @@ export class ExternalStrategy extends SessionStrategy implements Strategy {
       this.#ledSinceMs = wallMs();
       session.renewal.renew();
     }
-    if (holder !== undefined && this.#localState.group === undefined) {
+    if (holder !== undefined && this.#localState.group === undefined && session.renewal.mayAsk()) {
       void session.transition(() => session.join([holder.addr]));
     }
     this.#warnings.tick(this.#problems(), clock.now());
@@ -296,6 +322,9 @@ export class ExternalStrategy extends SessionStrategy implements Strategy {
     if (obstacle !== undefined) {
       return [{ kind: obstacle.text, text: obstacle.text, isTransient: false }];
     }
+    const isLow = holder !== undefined && this.sessions.renewal.awaitsMigration;
+    const migration = isLow ? this.#oldPeers.wait : this.#oldPeers.problem;
+    if (migration !== undefined) return [{ kind: "protocol", text: migration, isTransient: true }];
     const { error } = this.#controller;
     if (error === undefined) return [];
     const { name } = this.#options.keyValue.service;
@@ -346,9 +375,10 @@ export class ExternalStrategy extends SessionStrategy implements Strategy {
 
   async #position({ peer, prove }: PositionRequest): Promise<PositionResponse> {
     const { state: { cluster, version }, hasJoined, member } = this.#localState;
-    if (!prove || (hasJoined && peer === member)) return { cluster, version };
+    const position = { cluster, version, protocols: this.#options.profile().protocols };
+    if (!prove || (hasJoined && peer === member)) return position;
     const found = await this.#read(this.#options.keys.controller, this.timing.beatMs);
-    return { cluster, version, hasJoined, proof: found ? holderOf(found.value)?.id ?? "" : null };
+    return { ...position, hasJoined, proof: found ? holderOf(found.value)?.id ?? "" : null };
   }
 
   async #handle(request: PeerRequest): Promise<unknown> {

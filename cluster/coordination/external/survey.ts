@@ -4,9 +4,10 @@
  * @module
  */
 import type { Prng } from "../../../kit/pure/prng.ts";
-import type { MemberId, State } from "../core/state.ts";
+import type { MemberId, ProtocolRange, State } from "../core/state.ts";
 import { compareHistory, type Document, type Position } from "./core/history.ts";
 import { lineageOf } from "../core/bootstrap/hello.ts";
+import { isOldPeer } from "../core/migration.ts";
 import type { Evidence } from "./core/suspects.ts";
 import { isState } from "./document.ts";
 
@@ -19,7 +20,7 @@ export type SurveyRequest =
   | { readonly type: "state" }
   | { readonly type: "misses" | "beat"; readonly holder: string };
 
-/** Releases before 0.4.0 send neither field, and ignore both. */
+/** Asks a peer for its latest version. */
 export interface PositionRequest {
   readonly type: "position";
   /** The established member at this address, which needs no proof. */
@@ -36,6 +37,8 @@ export interface PositionResponse extends Position {
    */
   readonly proof?: string | null;
   readonly hasJoined?: boolean;
+  /** Releases up to 0.9.0 announce theirs only in their record. */
+  readonly protocols?: ProtocolRange | undefined;
 }
 
 /** Input of {@link newestLost}. */
@@ -116,6 +119,18 @@ export async function newestLost(
   const state = await ask(newest.addr, { type: "state" });
   if (isState(state)) return state;
   throw new Error(`${newest.addr} knows a newer state than the stored one, and did not send it`);
+}
+
+/** The name of the member at an address, if it has responded and is of an earlier protocol. */
+export function oldPeerAt(
+  state: State,
+  addr: string,
+  response: PositionResponse,
+): string | undefined {
+  if (lineageOf(String(response.cluster)) !== lineageOf(state.cluster)) return undefined;
+  return response.protocols === undefined
+    ? state.members.find((member) => member.addr === addr && isOldPeer(member))?.name
+    : undefined;
 }
 
 /**

@@ -1,7 +1,6 @@
 /**
  * Tells a controller through the service that a newcomer cannot reach it. A newcomer knows only the
- * controller's advertised address, so it has no other way. All newcomers share one key, which
- * releases up to 0.8.0 ignore.
+ * controller's advertised address, so it has no other way. All newcomers share one key.
  *
  * @module
  */

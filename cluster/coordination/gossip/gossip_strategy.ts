@@ -8,6 +8,8 @@ import type { Node } from "../../../membership/node.ts";
 import { Protocols } from "../../../transport/protocols/protocols.ts";
 import { ANNOUNCEMENT } from "../codec.ts";
 import type { Command, Outcome } from "../core/commands.ts";
+import { MIN_PROTOCOL } from "../core/levels.ts";
+import { isOldPeer } from "../core/migration.ts";
 import type { MemberId, Profile, State } from "../core/state.ts";
 import { ClusterError } from "../errors.ts";
 import {
@@ -102,6 +104,9 @@ export class GossipStrategy implements Strategy {
       ...this.#roster.incompatible.map((name) =>
         `ignores ${name}, which has other 'partitions' or another 'hash': restart it with the cluster's values`
       ),
+      ...[...this.#roster.old, ...this.#entry.oldAddrs].map((peer) =>
+        `ignores ${peer}, which uses a protocol version below ${MIN_PROTOCOL}: upgrade @ck/cluster on it, or remove its 'maxProtocol'`
+      ),
     ];
   }
 
@@ -164,10 +169,9 @@ export class GossipStrategy implements Strategy {
    */
   #agreeOnLayout(): void {
     const { partitions, hash } = this.#options;
-    const other =
-      this.#node!.keys.nodes().flatMap(({ id, left, down }) =>
-        left || down ? [] : parseAnnouncement(this.#textOf(id)) ?? []
-      )[0];
+    const other = this.#node!.keys.nodes().flatMap(({ id, left, down }) =>
+      left || down ? [] : parseAnnouncement(this.#textOf(id)) ?? []
+    ).find((one) => !isOldPeer(one));
     if (other === undefined) return;
     if (
       (partitions ?? other.partitions) !== other.partitions || (hash ?? other.hash) !== other.hash

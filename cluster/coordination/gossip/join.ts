@@ -2,6 +2,7 @@ import { resolveAll } from "../../../discovery/resolve_all.ts";
 import { scuttlebutt } from "../../../gossip/scuttlebutt/scuttlebutt.ts";
 import { abortable } from "@std/async";
 import { within } from "../../../kit/scheduling/clock_waits.ts";
+import { trimOldest } from "../../../kit/pure/trim_oldest.ts";
 import { listed } from "../../../kit/pure/words.ts";
 import { JoinError } from "../../../membership/errors.ts";
 import { Node } from "../../../membership/node.ts";
@@ -9,7 +10,7 @@ import type { Protocols } from "../../../transport/protocols/protocols.ts";
 import { ClusterError } from "../errors.ts";
 import type { StrategyOptions } from "../strategy.ts";
 import { withPackets } from "../../../transport/rpc/packets.ts";
-import { SecretError } from "../../../transport/rpc/secret.ts";
+import { OldHandshakeError, SecretError } from "../../../transport/rpc/secret.ts";
 import { UnreachableError } from "../../../transport/transport.ts";
 import { OtherStrategies } from "../seeds/other_strategies.ts";
 import { Rejections, SECRET_GRACE_MS } from "../seeds/rejections.ts";
@@ -20,6 +21,7 @@ import { withPort } from "../seeds/seed_list.ts";
 const ROUND_MS = 250;
 /** Interval for probing seeds that are not members. */
 const REJOIN_MS = 5_000;
+const MAX_OLD_ADDRS = 64;
 
 /** How a member of `gossip()` finds the others. */
 export class GossipJoin {
@@ -27,6 +29,8 @@ export class GossipJoin {
   readonly #alone = Promise.withResolvers<void>();
   #denied: SecretError | undefined;
   readonly #rejections: Rejections;
+  /** When each peer has last answered with the old handshake. */
+  readonly #oldSeenMs = new Map<string, number>();
   #awaited: (() => string) | undefined;
   #logged: string | undefined;
   readonly #protocols: Protocols;
@@ -45,6 +49,12 @@ export class GossipJoin {
   /** What the start waits for, one line each. */
   get waitsFor(): readonly string[] {
     return this.#awaited === undefined ? [] : [`waits for ${this.#awaited()}`];
+  }
+
+  /** The peers that are too old to exchange any gossip with. */
+  get oldAddrs(): readonly string[] {
+    const sinceMs = this.#options.clock.now() - 3 * REJOIN_MS;
+    return [...this.#oldSeenMs].flatMap(([addr, seenMs]) => seenMs > sinceMs ? addr : []);
   }
 
   /** The HTTP errors of peers' servers with their remedies, as a suffix for a message; empty without any. */
@@ -69,7 +79,9 @@ export class GossipJoin {
         downExpiryMs: Math.max(900_000, evictAfterMs),
       }),
       transport: withPackets(this.#protocols, (error) => {
-        if (error instanceof SecretError) this.#denied = error;
+        if (error instanceof OldHandshakeError) {
+          trimOldest(this.#oldSeenMs.set(error.address, clock.now()), MAX_OLD_ADDRS);
+        } else if (error instanceof SecretError) this.#denied = error;
         if (!(error instanceof UnreachableError)) return;
         this.#rejections.record(error.address, error);
         const examined = this.#otherStrategies.examine(error.address, error);
@@ -101,7 +113,9 @@ export class GossipJoin {
       await this.#refuseOtherSecret(node, signal);
       await this.#refuseOtherStrategy(node, signal);
       // A name conflict means that this member reached itself at another address.
-      if (node.peers.length === 1 && !error.failures.some(({ cause }) => cause === "name")) {
+      const hasReached = error.failures.some(({ cause }) => cause === "name") ||
+        this.oldAddrs.length > 0;
+      if (node.peers.length === 1 && !hasReached) {
         this.#waitFor(() =>
           this.causes !== ""
             ? `a seed${this.causes}`

@@ -11,17 +11,13 @@
  * grows every few writes. A descending scan finds the tip before the versions with earlier numbers.
  * A moved head keeps its epoch, and has no `revision`.
  *
- * Fencing holds for these reasons, also against releases that know no tips:
+ * Fencing holds for these reasons:
  *
  * 1. Every fence and write locks the head's row until it commits, so those of a partition are serial.
  * 2. A write that has waited for the lock sees the head as it is now. It updates the row that holds the
  *    revision only if the latest version of that row has its fence. Its snapshot may show an outdated
  *    tip, or none, but then the fence has changed, and the write fails as it should.
  * 3. A fence reads the tip in a statement after the one that locks, so it sees every earlier write.
- * 4. An earlier release's fence gives the head a revision again, after which no write uses the tip. Its
- *    writes compare the head's revision, so they never apply to a moved head.
- * 5. An earlier release takes the `value` of a moved head for a damaged header, and loads nothing. It
- *    cannot lead in a cluster that has moved heads, as that takes the feature `movedHeads`.
  *
  * @module
  */

@@ -20,9 +20,10 @@ import { belongsTo, type Hello, readHello } from "../core/bootstrap/hello.ts";
 import { hasClosed } from "../core/bootstrap/kept_votes.ts";
 import type { StartStatus } from "../core/bootstrap/start_wait.ts";
 import type { MemberId, MemberRecord } from "../core/state.ts";
+import type { OldPeers } from "../controller/old_peers.ts";
 import type { PeerResponse } from "../controller/messages.ts";
 import { type Transport, UnreachableError } from "../../../transport/transport.ts";
-import { SecretError } from "../../../transport/rpc/secret.ts";
+import { OldHandshakeError, SecretError } from "../../../transport/rpc/secret.ts";
 import { EARLY_START_MS, WAIT_ENDED } from "../seeds/start_waits.ts";
 import { textOf } from "./bootstrap_status.ts";
 import { runStep } from "../../../kit/faults.ts";
@@ -38,6 +39,7 @@ export interface BootstrapDriverOptions extends Omit<SeedListOptions, "listed"> 
   readonly quorumExpiresMs: () => number;
   readonly rpc: JsonRpc;
   readonly otherStrategies: OtherStrategies;
+  readonly oldPeers: Pick<OldPeers, "suspect">;
   readonly own: () => LocalStatus["hello"];
   readonly members: () => readonly MemberRecord[];
   readonly join: (cluster: string, addrs: readonly string[]) => void;
@@ -47,7 +49,7 @@ export interface BootstrapDriverOptions extends Omit<SeedListOptions, "listed"> 
   readonly bootstrap: (gone: readonly MemberId[]) => void;
   readonly advanceIncarnation: (incarnation: number) => void;
   readonly evicted: (cluster: string) => void;
-  /** Cause and remedy if this member waits for its cluster's successor, and so not for a majority. */
+  /** Cause and remedy if this member waits for something else than a majority, such as its cluster's successor. */
   readonly retired: () => string | undefined;
   /** Called with the address of a member that is in contact with this cluster's leader. */
   readonly hint: (addr: string) => void;
@@ -297,16 +299,22 @@ export class BootstrapDriver {
     }
   }
 
-  async #probe(round: number, addr: string): Promise<void> {
-    const { rpc, clock, clusterName, otherStrategies } = this.#options;
+  /** Exchanges hellos. It resolves with `undefined` for a malformed response, and rejects without any. */
+  async requestHello(addr: string): Promise<Hello | undefined> {
+    const { rpc, clock } = this.#options;
     const request = { type: "hello", hello: this.#bootstrap.hello(clock.now()) };
+    const response = await rpc.request(addr, request, {
+      timeoutMs: HELLO_TIMEOUT_MS,
+      awaitsRefusal: true,
+    }) as PeerResponse;
+    return response.type === "hello" ? readHello(response.hello) : undefined;
+  }
+
+  async #probe(round: number, addr: string): Promise<void> {
+    const { clock, clusterName, otherStrategies } = this.#options;
     try {
-      const response = await rpc.request(addr, request, {
-        timeoutMs: HELLO_TIMEOUT_MS,
-        awaitsRefusal: true,
-      }) as PeerResponse;
+      const hello = await this.requestHello(addr);
       this.#rejections.record(addr);
-      const hello = response.type === "hello" ? readHello(response.hello) : undefined;
       if (!this.#running) return;
       if (hello?.clusterName !== clusterName || hello.cluster) this.#candidates.exclude(addr);
       if (hello?.clusterName !== clusterName) {
@@ -343,7 +351,8 @@ export class BootstrapDriver {
         (error instanceof UnreachableError && error.refused === true);
       const why = error instanceof SecretError ? error.message : mismatch;
       this.#feed({ type: "failed", round, addr, refused, ...(why !== undefined && { why }) });
-      if (error instanceof SecretError) {
+      if (error instanceof OldHandshakeError) this.#options.oldPeers.suspect(addr);
+      else if (error instanceof SecretError) {
         this.#denyUnlessAnswered(() => new ClusterError("otherSecret", error.message));
       } else if (mismatch !== undefined && belongsTo(this.#options.own()) === undefined) {
         this.#denyUnlessAnswered(() => otherStrategies.refusal);

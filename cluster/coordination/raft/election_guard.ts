@@ -21,9 +21,12 @@ export class ElectionGuard {
   readonly #core: Abstention;
   readonly #node: RaftNode<Outcome>;
   readonly #clock: Clock;
+  readonly #mayElect: () => boolean;
   #cancel: (() => void) | undefined;
 
-  constructor(node: RaftNode<Outcome>, clock: Clock, timing: Timing) {
+  /** @param mayElect Whether the member may take part in any election now. */
+  constructor(node: RaftNode<Outcome>, clock: Clock, timing: Timing, mayElect: () => boolean) {
+    this.#mayElect = mayElect;
     this.#core = new Abstention(timing);
     this.#node = node;
     this.#clock = clock;
@@ -59,7 +62,10 @@ export class ElectionGuard {
     const wait = new StartWait();
     const tick = (): void => {
       const status = { ...observe(), isSoleVoter: this.#isSoleVoter };
-      if (!wait.tick(status)) return void (this.#cancel = this.#clock.setTimer(TICK_MS, tick));
+      const mayElect = this.#mayElect();
+      if (!wait.tick(status) || !mayElect) {
+        return void (this.#cancel = this.#clock.setTimer(TICK_MS, tick));
+      }
       if (status.isPortClosed) warn();
       this.listen(0);
       if (status.isSoleVoter && this.#waitMs(0) === 0) this.#node.campaign();
@@ -86,7 +92,9 @@ export class ElectionGuard {
   /** Whether the node may process a message. A leader that hands over has every commit. */
   accepts(message: Message): boolean {
     const isRequest = message.type === "vote";
-    if (isRequest ? message.transfer : message.type !== "voteReply") return true;
+    if (!isRequest && message.type !== "voteReply") return true;
+    if (!this.#mayElect()) return false;
+    if (isRequest && message.transfer) return true;
     return this.#waitMs(isRequest ? message.lastIndex : 0) === 0;
   }
 

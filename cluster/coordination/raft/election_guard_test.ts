@@ -20,7 +20,7 @@ function guarding(voters) {
   const runTimers = () => {
     for (let due; (due = timer);) timer = undefined, nowMs += due.afterMs, due.fire();
   };
-  const guard = new ElectionGuard(node, clock, timingOf(1_000));
+  const guard = new ElectionGuard(node, clock, timingOf(1_000), () => true);
   const log = (name, index) => ({
     ...{ member: `${name}~1`, voters: [["a~1", "a:1"]] },
     ...{ position: [0, 5, index], commitIndex: index },

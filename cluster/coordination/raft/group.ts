@@ -14,10 +14,11 @@ import { type Outcome } from "../core/commands.ts";
 import { BOOTSTRAP_TIMES } from "../core/bootstrap/contract.ts";
 import { type Hello, NO_POSITION, type Position } from "../core/bootstrap/hello.ts";
 import type { VoterView } from "../core/bootstrap/kept_votes.ts";
-import { hasFeature } from "../core/features.ts";
+import { migrationOf } from "../core/migration.ts";
 import { type MemberId, memberId, memberOf, nameOf, type State } from "../core/state.ts";
 import type { ControllerInfo, StrategyOptions } from "../strategy.ts";
 import type { Controller } from "../controller/controller.ts";
+import type { OldPeers } from "../controller/old_peers.ts";
 import type { QueryReplicas } from "../controller/replica_recovery.ts";
 import { ElectionGuard } from "./election_guard.ts";
 import { ClusterStateMachine } from "./state_machine.ts";
@@ -52,9 +53,10 @@ export interface RaftGroupOptions {
   readonly snapshotEntries: number | undefined;
   readonly strategyOptions: StrategyOptions & { readonly turns: Clock; holdsLease(): boolean };
   readonly queryReplicas: QueryReplicas;
+  readonly oldPeers: OldPeers;
 }
 
-/** How long after a bootstrap older peers have to join, before the level rises without them. */
+/** How long after a bootstrap peers of the previous level have to join, before the level rises without them. */
 const JOIN_GRACE_MS = 5_000;
 
 /** Voters campaign this far apart after the leader has exited, so that they do not split the vote. */
@@ -90,7 +92,12 @@ export class RaftGroup {
     this.node = node;
     this.#storedCommitIndex = node.status.commitIndex;
     this.checkDisk = diskCheck(node, leaseMs);
-    this.elections = new ElectionGuard(node, strategyOptions.clock, timingOf(leaseMs));
+    this.elections = new ElectionGuard(
+      node,
+      strategyOptions.clock,
+      timingOf(leaseMs),
+      () => options.oldPeers.areRuledOut(),
+    );
     if (options.isResumed) this.elections.listen(BOOTSTRAP_TIMES.initialDelayMs);
     this.#machine = machine;
     const offsetMs = strategyOptions.wallMs() - strategyOptions.clock.now();
@@ -321,14 +328,15 @@ export class RaftGroup {
 }
 
 /**
- * Commits any missing bootstrap commands. The first member may have crashed between them.
+ * Commits any missing bootstrap commands, and the migration of an old state. An earlier leader may
+ * have crashed between them.
  *
  * @param steadyMs The wall time, without the clock's jumps since the group was opened.
  */
 async function completeBootstrap(
   node: RaftNode<Outcome>,
   machine: ClusterStateMachine,
-  { cluster, member, isResumed, isDurable, gone, strategyOptions }: RaftGroupOptions,
+  { cluster, member, isResumed, isDurable, gone, oldPeers, strategyOptions }: RaftGroupOptions,
   steadyMs: () => number,
 ): Promise<void> {
   const { partitions = 64, hash = "xxh64", wallMs, profile } = strategyOptions;
@@ -343,6 +351,9 @@ async function completeBootstrap(
       await node.propose(encodeCommand({ type: "update", name, profile: { isGone: true } }));
     }
   }
+  // An old peer may have started since the last survey, and have voted for this member.
+  if (machine.state.members.length > 0) await oldPeers.assertNone();
+  for (const command of migrationOf(machine.state)) await node.propose(encodeCommand(command));
   if (node.status.config.voters.length === 1 && memberOf(machine.state, member) === undefined) {
     await node.propose(encodeCommand({ type: "join", member, profile: profile() }));
   }
@@ -353,9 +364,7 @@ async function completeBootstrap(
   const past = versionAt(isResumed ? wallMs() : Math.min(wallMs(), steadyMs()));
   const isDue = (isResumed || mayHaveLagged) && past > machine.state.version &&
     past < MAX_SKIP_TARGET;
-  if (isDue && hasFeature(machine.state, "versionSkips")) {
-    await node.propose(encodeCommand({ type: "advance", past }));
-  }
+  if (isDue) await node.propose(encodeCommand({ type: "advance", past }));
 }
 
 /** Makes a survivor the only voter. */

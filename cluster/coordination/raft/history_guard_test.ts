@@ -23,7 +23,7 @@ function guarding(own, isContradicted) {
   const node = { status, events: new EventTarget(), postponeElection() {} };
   const group = {
     ...{ cluster: own.id, position: own.position, state: own.history, isContradicted },
-    elections: new ElectionGuard(node, clock, timingOf(1_000)),
+    elections: new ElectionGuard(node, clock, timingOf(1_000), () => true),
     close: () => act("suspends"),
   };
   const guard = new HistoryGuard({

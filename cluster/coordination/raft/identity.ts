@@ -13,12 +13,12 @@ import {
   NO_POSITION,
   type Position,
 } from "../core/bootstrap/hello.ts";
-import { type MemberId, memberId, nameOf, NO_STATE, type State } from "../core/state.ts";
+import { type MemberId, memberId, NO_STATE, type State } from "../core/state.ts";
 import type { StrategyOptions } from "../strategy.ts";
 import { MemberName } from "../controller/member_name.ts";
+import type { OldPeers } from "../controller/old_peers.ts";
 import type { QueryReplicas } from "../controller/replica_recovery.ts";
 import { forceSoleVoter, RaftGroup, type RaftGroupOptions } from "./group.ts";
-import { votersOf } from "../core/bootstrap/evidence.ts";
 import { historyOf } from "../core/bootstrap/forks.ts";
 import { type Doubt, isProof, type Proof } from "../core/deletion.ts";
 import { type Damage, warnIfRepaired } from "../storage/damage.ts";
@@ -51,6 +51,7 @@ export interface RaftIdentityOptions extends StrategyOptions {
   /** Called when the Raft node has halted because a leader contradicts its commits. */
   readonly contradicted: () => void;
   readonly queryReplicas: QueryReplicas;
+  readonly oldPeers: OldPeers;
 }
 
 const EMPTY: Proof = { reason: "empty", entries: 0 };
@@ -126,15 +127,6 @@ export class RaftIdentity {
         ...(this.#options.stores.durable && group.state.cluster === group.cluster &&
           { history: historyOf(group.state), commitIndex: group.node.status.commitIndex }),
       };
-  }
-
-  /** A controller of a release up to 0.8.0 would give this member a voter's name, so it gives way by itself. */
-  observeHello(hello: Hello): void {
-    this.#group?.observeHello(hello);
-    if (!this.name.isProvisional || !this.#options.stores.durable || !hello.disk) return;
-    const isTaken = votersOf(hello.cluster)
-      .some(([id]) => nameOf(id) === this.name.value && id !== this.member);
-    if (isTaken) this.name.addSuffix();
   }
 
   /** Loads what the previous process saved. */
@@ -345,6 +337,7 @@ export class RaftIdentity {
       snapshotEntries: this.#options.snapshotEntries,
       leaseMs,
       queryReplicas: this.#options.queryReplicas,
+      oldPeers: this.#options.oldPeers,
       strategyOptions: {
         ...this.#options,
         changed: (state) => {

@@ -43,7 +43,6 @@ export async function awaitOriginalDown(options: OriginalOptions): Promise<void>
   const { member, ownAddr, rpc, clock, logger, leaseMs, isStopped } = options;
   const addrs = new Set(options.addrs.slice(0, MAX_PEERS));
   const ask = async (addr: string) => {
-    // Protocol 1 responds with a string, which has neither field.
     const { isSelf, liveAt } = await rpc.request(addr, { type: "who", member }, {
       timeoutMs: TIMEOUT_MS,
     }).catch(() => undefined) as Partial<Whereabouts> | undefined ?? {};

@@ -8,7 +8,6 @@ import type { RaftNode, RaftNodeStatus } from "../../../raft/mod.ts";
 import { encodeCommand } from "../codec.ts";
 import { type Command, type Outcome } from "../core/commands.ts";
 import { Controller, type ControllerOptions } from "../controller/controller.ts";
-import { hasFeature } from "../core/features.ts";
 import type { MemberId } from "../core/state.ts";
 import { memberOfRaftId } from "./raft_id.ts";
 import { VoterReconciler } from "./voter_changes.ts";
@@ -61,8 +60,7 @@ export function raftController(
           throw new Error(`Cannot remove ${command.member} as the majority needs its vote`);
         }
         if (command.type === "evict") votes.evicting(command.member);
-        const canBatch = hasFeature(options.state(), "commandBatches") && isBatchable(command);
-        return await (canBatch ? batcher.propose(command) : commit(command));
+        return await (isBatchable(command) ? batcher.propose(command) : commit(command));
       },
       verifyLeader: async () => {
         await node.verifyLeader({ timeoutMs: leaseMs });

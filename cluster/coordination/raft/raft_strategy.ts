@@ -10,6 +10,8 @@ import { JsonRpc } from "../../../transport/rpc/json/json_rpc.ts";
 import { MESSAGES } from "../codec.ts";
 import { type ClusterSummary, type Hello, NO_POSITION } from "../core/bootstrap/hello.ts";
 import { type VoteOutlook, voteOutlook } from "../core/bootstrap/kept_votes.ts";
+import { votersOf } from "../core/bootstrap/evidence.ts";
+import { isOldPeer, needsMigration } from "../core/migration.ts";
 import { type MemberId, nameOf } from "../core/state.ts";
 import type { Candidate } from "../seeds/candidates.ts";
 import { OtherStrategies } from "../seeds/other_strategies.ts";
@@ -24,6 +26,7 @@ import { RaftControllerClient } from "./controller_client.ts";
 import type { PeerRequest } from "../controller/messages.ts";
 import { BootstrapDriver } from "./bootstrap_driver.ts";
 import { portClosedText } from "./bootstrap_status.ts";
+import { OldPeers, UPGRADE_REMEDY } from "../controller/old_peers.ts";
 import { MemberSession } from "../controller/session.ts";
 import type { MemberStorage } from "../storage/member_storage.ts";
 import { GenerationGuard } from "./generation_guard.ts";
@@ -58,6 +61,7 @@ export class RaftStrategy extends SessionStrategy implements Strategy {
   readonly #guard: GenerationGuard;
   readonly #historyGuard: HistoryGuard;
   readonly #controller: RaftControllerClient;
+  readonly #oldPeers: OldPeers;
   readonly #departure: Departure;
   readonly #peerRequests: PeerRequests;
   protected readonly sessions: MemberSession;
@@ -96,8 +100,28 @@ export class RaftStrategy extends SessionStrategy implements Strategy {
       this.sessions.refuse(error);
       options.fail(error);
     };
+    const oldPeers = this.#oldPeers = new OldPeers({
+      ...options,
+      state: () => this.#identity.state,
+      addrs: () => [
+        ...this.contacts,
+        ...this.remembered!.members.map(({ addr }) => addr),
+        ...this.#bootstrapDriver.answering.flatMap(({ cluster }) =>
+          votersOf(cluster).map(([, addr]) => addr)
+        ),
+      ],
+      ask: async (addr) => {
+        await this.#loaded.promise;
+        const hello = await this.#bootstrapDriver.requestHello(addr);
+        return hello?.clusterName === options.clusterName && isOldPeer(hello)
+          ? hello.name
+          : undefined;
+      },
+      refuse: (error) => this.sessions.refuse(error),
+    });
     this.#identity = new RaftIdentity({
       ...options,
+      oldPeers,
       turns,
       holdsLease: () => this.holdsLease,
       raftTransport: () => dialingAfter(this.#loaded.promise, this.protocols.transport("raft")),
@@ -139,7 +163,7 @@ export class RaftStrategy extends SessionStrategy implements Strategy {
     );
     const fault = () => identity.group?.checkDisk(clock.now()) ?? options.fault?.();
     const mayRenew = () => this.#guard.isActive && this.#historyGuard.waiting === undefined;
-    const shared = { ...options, timing, identity };
+    const shared = { ...options, timing, identity, oldPeers };
     const waits = () => this.#departure.endFormerSession();
     this.sessions = new MemberSession({ ...shared, turns, controller, fault, mayRenew, waits });
     this.#departure = new Departure({ ...shared, controller, sessions: this.sessions }, this);
@@ -159,6 +183,7 @@ export class RaftStrategy extends SessionStrategy implements Strategy {
     this.#bootstrapDriver = new BootstrapDriver({
       ...options,
       rpc: this.#rpc,
+      oldPeers,
       otherStrategies: new OtherStrategies({
         ...options,
         own: "raft",
@@ -173,7 +198,11 @@ export class RaftStrategy extends SessionStrategy implements Strategy {
         }
       },
       observeHello: (hello) => {
-        this.#identity.observeHello(hello);
+        if (isOldPeer(hello) && needsMigration(identity.state)) {
+          oldPeers.suspect(hello.addr);
+          return `it runs a release before 0.9.0: ${UPGRADE_REMEDY}`;
+        }
+        identity.group?.observeHello(hello);
         this.#guard.observe(hello);
         return this.#historyGuard.observe(hello);
       },
@@ -186,7 +215,8 @@ export class RaftStrategy extends SessionStrategy implements Strategy {
       hasQuorum: () => this.hasQuorum,
       quorumExpiresMs: () => this.#quorumExpiresMs,
       retired: () =>
-        this.#guard.waiting ?? this.#historyGuard.waiting ?? this.#historyGuard.abstaining,
+        this.#migrationWait ?? this.#guard.waiting ?? this.#historyGuard.waiting ??
+          this.#historyGuard.abstaining,
       hint: (addr) => this.#controller.hint(addr),
       denied: (error) => this.sessions.refuse(error),
     });
@@ -264,6 +294,13 @@ export class RaftStrategy extends SessionStrategy implements Strategy {
     return this.#bootstrapDriver.waiting;
   }
 
+  get #migrationWait(): string | undefined {
+    const { isJoinEarly, renewal: { awaitsMigration } } = this.sessions;
+    return isJoinEarly || (awaitsMigration && this.controller?.self === false)
+      ? this.#oldPeers.wait
+      : this.#oldPeers.problem;
+  }
+
   get candidates(): readonly Candidate[] {
     return this.#bootstrapDriver.candidates;
   }
@@ -323,6 +360,7 @@ export class RaftStrategy extends SessionStrategy implements Strategy {
 
   async recover(): Promise<void> {
     await this.#loaded.promise.catch(() => {});
+    await this.#oldPeers.assertNone();
     if (!this.hasQuorum && !this.#closed) {
       await this.#bootstrap(this.#bootstrapDriver.givenUp, true);
     }

@@ -1,6 +1,6 @@
 /**
- * Finds the seeds that run another coordination strategy. Each strategy serves a protocol of its own
- * in every release, so a dial tells them apart.
+ * Finds the seeds that run another coordination strategy. Each strategy serves a protocol of its own,
+ * so a dial tells them apart.
  *
  * @module
  */

@@ -1,7 +1,5 @@
 import { bytesFromBase64 } from "../../../kit/base64.ts";
-import { hasFeature } from "../../coordination/core/features.ts";
 import { ClusterError } from "../../coordination/errors.ts";
-import { upgradePending } from "../../coordination/protocol.ts";
 import { restoring } from "../../store/caller/failures.ts";
 import type { StoreContext } from "../../store/caller/member.ts";
 import { encodeFrame, writeBackup } from "./format.ts";
@@ -17,9 +15,6 @@ export function backUp(
   leaders: LeaderService,
   options: BackupOptions,
 ): AsyncGenerator<Uint8Array> {
-  if (!hasFeature(context.state, "backups")) {
-    throw upgradePending(context.state, "back up", "backups");
-  }
   return writeBackup(framesOf(context, leaders, options));
 }
 

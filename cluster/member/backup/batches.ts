@@ -1,7 +1,7 @@
 import { Buffer } from "node:buffer";
 import type { BackupEntry } from "./format.ts";
 
-/** A batch of this size fits a message and a change of every release, however it is escaped. */
+/** A batch of this size fits a message and a change, however it is escaped. */
 export const BATCH_BYTES: number = 2 * 1024 * 1024;
 
 /** The size of an entry in UTF-8, with its punctuation and expiry time. */

@@ -23,7 +23,7 @@ export type BackupEntry = readonly [key: string, text: string, expiresAtMs?: num
 /** The content of a frame, by its type. */
 export type Frame =
   | { readonly type: "policies"; readonly content: readonly StoreRecord[] }
-  /** Only if there are any, so that earlier releases can read the other backups. */
+  /** Only if there are any. */
   | { readonly type: "queues"; readonly content: readonly QueueRecord[] }
   | { readonly type: "entries"; readonly content: readonly BackupEntry[] }
   | { readonly type: "setting"; readonly content: readonly [name: string, text: string] }
@@ -49,7 +49,7 @@ const TYPES = ["checksum", "policies", "entries", "setting", "token", "queues"] 
 const HEADER_BYTES = 5;
 const CHECKSUM_BYTES = 32;
 const MIB = 1024 * 1024;
-/** A setting of the largest size, escaped. Releases up to 0.5.0 read no larger frame of any type. */
+/** A setting of the largest size, escaped. */
 const SMALL_FRAME_BYTES = 16 * MIB;
 /** Takes about 0.1 s to compress. */
 const STEP_LENGTH = MIB;

@@ -32,10 +32,9 @@ export interface Page extends PageContent {
 /** Each request with its response. `restore` is the id in the state's marker. */
 interface Calls {
   read: [{ readonly after?: Pick<Page, "snapshot" | "index"> | undefined }, Page];
-  hasData: [{ readonly restore: string | undefined }, boolean];
-  /** From protocol level 3. Responds with some of the namespaces whose user data is not evictable. */
+  /** Responds with some of the namespaces whose user data is not evictable. */
   occupied: [{ readonly restore: string | undefined }, readonly string[]];
-  /** With `probe` and no entries, it responds `loaded` if that key is. Releases up to 0.5.0 never do. */
+  /** With `probe` and no entries, it responds `loaded` if that key is. */
   load: [
     { readonly restore: string; readonly entries: readonly BackupEntry[]; readonly probe?: string },
     "done" | "full" | "loaded",
@@ -212,8 +211,6 @@ export class LeaderService {
     switch (request.type) {
       case "read":
         return this.#read(leader, request.after);
-      case "hasData":
-        return !userTablesOf(leader, this.formats).next().done;
       case "occupied": {
         if (leader.core.executor.procedures.values().some((one) => one.isEmptying?.())) return null;
         const { stores = [] } = this.#context.state;

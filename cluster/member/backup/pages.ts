@@ -10,7 +10,7 @@ export interface PageContent {
   /** A frame or a piece of one, in Base64; empty if there are no entries. */
   readonly frame: string;
   readonly entries: number;
-  /** Whether it continues the last page's frame. It repeats `entries`, as releases up to 0.5.0 drop a page without any. */
+  /** Whether it continues the last page's frame. It repeats `entries`. */
   readonly isContinued?: boolean;
   readonly token: number;
 }

@@ -1,4 +1,3 @@
-import { hasFeature } from "../../coordination/core/features.ts";
 import { MAX_POLICIES, whyKept } from "../../coordination/core/reducer/policies.ts";
 import type { PolicyKind, PolicyRecord } from "../../coordination/core/state.ts";
 import type { StoreContext } from "../../store/caller/member.ts";
@@ -19,7 +18,6 @@ export async function makeRoomForPolicies(
   stores: readonly PolicyRecord[],
   frames: Frames,
 ): Promise<Frames> {
-  if (!hasFeature(context.state, "reclaimedPolicies")) return frames;
   await makeRoom(context, "stores", stores);
   if (!context.state.queues?.length) return frames;
   const next = await frames.next();

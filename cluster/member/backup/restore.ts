@@ -7,19 +7,16 @@
 import { abortable } from "@std/async";
 import { Buffer } from "node:buffer";
 import type { SetRestore } from "../../coordination/core/commands.ts";
-import { hasFeature, levelFor } from "../../coordination/core/features.ts";
 import type { QueueRecord, StoreRecord } from "../../coordination/core/state.ts";
 import { ClusterError } from "../../coordination/errors.ts";
 import { partitioner } from "../../coordination/placement/mod.ts";
 import type { Declared } from "../../coordination/core/commands.ts";
 import { NEW_DECLARATION } from "../../coordination/core/reducer/policies.ts";
-import { featureOfPolicy } from "../../coordination/core/reducer/queues.ts";
-import { upgradePending } from "../../coordination/protocol.ts";
 import { listed } from "../../../kit/pure/words.ts";
 import { pause } from "../../../kit/scheduling/clock_waits.ts";
 import type { StoreContext } from "../../store/caller/member.ts";
 import { fitsMessage, MAX_CHANGE_BYTES } from "../../store/core/change.ts";
-import { isCollectionKey, parseStoreName } from "../../store/core/keys.ts";
+import { parseStoreName } from "../../store/core/keys.ts";
 import { BATCH_BYTES, batchesOf, bytesOfEntry } from "./batches.ts";
 import {
   type BackupEntry,
@@ -61,9 +58,6 @@ export class Restore {
   async run(input: ReadChunk, options: BackupOptions): Promise<void> {
     const { signal } = options;
     signal?.throwIfAborted();
-    if (!hasFeature(this.#context.state, "backups")) {
-      throw upgradePending(this.#context.state, "restore", "backups");
-    }
     assertNoDirectoryAwaited(this.#context.state);
     const read = gunzipIfNeeded(input);
     let bytes = 0;
@@ -137,15 +131,8 @@ export class Restore {
     for await (const { type, content } of frames) {
       if (type === "token") held.token = content;
       else if (type === "setting") hold(held.settings, content);
-      else if (type === "queues") {
-        const { state } = this.#context;
-        const feature = content.map(({ policy }) => featureOfPolicy(policy))
-          .reduce((a, b) => levelFor(b) > levelFor(a) ? b : a, "queuePolicies");
-        if (!hasFeature(state, feature)) {
-          throw upgradePending(state, "restore the policies of queues", feature);
-        }
-        held.queues = content;
-      } else if (type === "entries") {
+      else if (type === "queues") held.queues = content;
+      else if (type === "entries") {
         for (const entry of content) {
           if (this.#leaders.formats.mergeOf(entry[0])) hold(held.merged, entry);
         }
@@ -219,9 +206,6 @@ export class Restore {
     const { expiryMs } = data.expiryClock.now(false);
     const live = entries.filter(([, , expiresAtMs = Infinity]) => expiresAtMs > expiryMs)
       .map(restoredEntry);
-    if (!hasFeature(data, "collections") && live.some(([key]) => isCollectionKey(key))) {
-      throw upgradePending(this.#context.state, "restore lists and sets", "collections");
-    }
     const { formats } = this.#leaders;
     const groups = Map.groupBy<number, BackupEntry>(
       live.filter(([key]) => !formats.isInEveryPartition(key)),
@@ -249,13 +233,10 @@ export class Restore {
   async #assertEmpty(restore: string | undefined, signal: AbortSignal | undefined): Promise<void> {
     const owners = new Set<string>();
     await this.#forEachPartition(async (partition) => {
-      if (hasFeature(this.#context.state, "occupancyQueries")) {
-        const namespaces = await this.#leaders.call("occupied", partition, { restore }, signal);
-        for (const namespace of namespaces) {
-          owners.add(this.#leaders.formats.userDataIn(namespace) ?? "other data");
-        }
-      } else if (await this.#leaders.call("hasData", partition, { restore }, signal)) {
-        owners.add("stores, objects or queues");
+      for (
+        const namespace of await this.#leaders.call("occupied", partition, { restore }, signal)
+      ) {
+        owners.add(this.#leaders.formats.userDataIn(namespace) ?? "other data");
       }
     });
     if (owners.size === 0) return;

@@ -50,11 +50,6 @@ const MAX_BYTES = 1024 * 1024;
 
 const encoder = new TextEncoder();
 
-/** Whether a request between members belongs to a provider transfer. */
-export function isPageRequest(request: unknown): request is PageRequest {
-  return (request as { readonly type?: unknown } | null)?.type === "provide";
-}
-
 /** Encodes an exported entry. @throws {TypeError | RangeError} When that is no entry, or too long. */
 export function wireOf(entry: unknown): { readonly wire: WireEntry; readonly bytes: number } {
   const [key, value] = Array.isArray(entry) && entry.length === 2 ? entry : [];

@@ -5,9 +5,8 @@
  * @module
  */
 import { abortable } from "@std/async";
-import { APPLIED, askLeaders } from "../../coordination/applied.ts";
+import { askLeaders } from "../../coordination/applied.ts";
 import { backendOf } from "../../coordination/coordination.ts";
-import { hasFeature } from "../../coordination/core/features.ts";
 import type { MemberContext } from "../../coordination/member_context.ts";
 import { jsonMethod, type Method } from "../../../transport/rpc/method.ts";
 
@@ -37,9 +36,6 @@ export async function seenByLeader(
 ): Promise<void> {
   // With `gossip()`, each member numbers its own states.
   if (backendOf(context.coordination)!.hasConsensus === false) return;
-  // Members of earlier releases respond only for their engine, and the first did not at all.
-  if (!hasFeature(context.state, "backups")) return;
-  const method = hasFeature(context.state, "addingVersions") ? SEEN : APPLIED;
   const partitions = () => [context.state.partitions[partition]!];
-  await abortable(askLeaders(context, { method, partitions, signal }), signal);
+  await abortable(askLeaders(context, { method: SEEN, partitions, signal }), signal);
 }

@@ -4,9 +4,7 @@
  * @module
  */
 import { assertConsensus } from "../../coordination/coordination.ts";
-import { hasFeature } from "../../coordination/core/features.ts";
 import { ClusterError } from "../../coordination/errors.ts";
-import { upgradePending } from "../../coordination/protocol.ts";
 import { MAX_LISTED } from "../../../dashboard/core/inventory.ts";
 import { assertInteger } from "../../../kit/pure/options.ts";
 import { checkKey, checkName } from "../../store/caller/arguments.ts";
@@ -52,8 +50,6 @@ export async function* execute(
   }
   if (request.type === "get") return yield* get(request.store, request.key, context);
   const command = entriesOf(runtime.services, ({ commands }) => commands).get(request.type);
-  const feature = request.type === "clear" ? "groupPrefixes" : command?.feature ?? "inventory";
-  if (!hasFeature(runtime.state, feature)) throw upgradePending(runtime.state, ACTION, feature);
   if ("limit" in request) assertInteger(ACTION, "limit", request.limit, MAX_LISTED);
   if ("prefix" in request) checkKey(request.prefix);
   switch (request.type) {

@@ -5,11 +5,9 @@
  */
 import { shown } from "../../../kit/pure/words.ts";
 import { assertConsensus } from "../../coordination/coordination.ts";
-import { hasFeature } from "../../coordination/core/features.ts";
 import { MAX_POLICIES, whyKept } from "../../coordination/core/reducer/policies.ts";
 import { type PolicyKind, policyNamed, type PolicyRecord } from "../../coordination/core/state.ts";
 import { ClusterError } from "../../coordination/errors.ts";
-import { upgradePending } from "../../coordination/protocol.ts";
 import type { StoreContext } from "../../store/caller/member.ts";
 import { parseStoreName, storeNameOf, type StoreType } from "../../store/core/keys.ts";
 import { POLICY_KINDS } from "../../store/policies/gate.ts";
@@ -51,9 +49,7 @@ async function listPolicies(
   kinds: readonly PolicyKind[],
 ): Promise<readonly PolicyStatus[]> {
   const lists = await Promise.all(kinds.map(async (kind) => {
-    const { inUse } = hasFeature(context.state, "reclaimedPolicies")
-      ? await survey(context, kind, "count")
-      : { inUse: new Set() };
+    const { inUse } = await survey(context, kind, "count");
     return (context.state[kind] ?? []).map((record): PolicyStatus => ({
       ...kind === "stores" ? parseStoreName(record.name) : { type: "queue", name: record.name },
       policy: optionsOf(record),
@@ -82,9 +78,6 @@ async function dropPolicy(
   const kind = type === "queue" ? "queues" : "stores";
   const recordName = type === "queue" ? name : storeNameOf(type, name);
   assertConsensus(context.coordination, action);
-  if (!hasFeature(context.state, "reclaimedPolicies")) {
-    throw upgradePending(context.state, action, "reclaimedPolicies");
-  }
   if (policyNamed(context.state, kind, recordName) === undefined) {
     throw new RangeError(`Cannot ${action} as it has none`);
   }

@@ -4,10 +4,8 @@
  *
  * @module
  */
-import { hasFeature } from "../../coordination/core/features.ts";
 import type { MemberContext } from "../../coordination/member_context.ts";
 import { within } from "../../../kit/scheduling/clock_waits.ts";
-import { SESSION } from "../../store/wire/methods.ts";
 import { jsonMethod } from "../../../transport/rpc/method.ts";
 
 /** The work that a member's shutdown is waiting for, in order. */
@@ -16,7 +14,7 @@ export type Progress = "working" | "handlers" | "objects" | "done";
 /** `gone`: it refuses connections. `running`: it is not shutting down, or does not respond. */
 export type PeerStatus = Progress | "gone" | "running";
 
-/** Protocol 3. Only a member that is shutting down serves it. */
+/** Only a member that is shutting down serves it. */
 const PROGRESS = jsonMethod<null, Progress>("shutdown.progress", "control");
 
 /** For peers that are not shutting down, which may be overloaded. */
@@ -54,13 +52,10 @@ export class PeerProgress {
   }
 
   async #request(addr: string): Promise<PeerStatus> {
-    const { rpc, state } = this.#context;
     try {
-      if (hasFeature(state, "shutdownProgress")) return await rpc.request(addr, PROGRESS, null);
-      await rpc.request(addr, SESSION, null);
+      return await this.#context.rpc.request(addr, PROGRESS, null);
     } catch (error) {
-      if ((error as { readonly refused?: boolean }).refused === true) return "gone";
+      return (error as { readonly refused?: boolean }).refused === true ? "gone" : "running";
     }
-    return "running";
   }
 }

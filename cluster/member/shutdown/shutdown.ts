@@ -1,6 +1,5 @@
 import { abortable } from "@std/async";
 import { backendOf } from "../../coordination/coordination.ts";
-import { hasFeature } from "../../coordination/core/features.ts";
 import type { Durability } from "../../coordination/strategy.ts";
 import { pause } from "../../../kit/scheduling/clock_waits.ts";
 import type { MemberRuntime } from "../member_runtime.ts";
@@ -242,9 +241,7 @@ export class Shutdown {
   /** When all members stop together, the work of each needs the partitions and votes of the others. */
   #servesPeer(statuses: readonly PeerStatus[]): boolean {
     const { state, local, coordination } = this.#runtime;
-    if (!hasFeature(state, "shutdownProgress") || backendOf(coordination)!.hasConsensus === false) {
-      return false;
-    }
+    if (backendOf(coordination)!.hasConsensus === false) return false;
     if (stayingMembers(this.#runtime).some(({ weight }) => weight > 0)) return false;
     return state.members.filter(({ id, session }) => id !== local.member && session !== undefined)
       .map(({ addr }) => this.#peers.statusOf(addr))

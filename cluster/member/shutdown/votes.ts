@@ -4,7 +4,6 @@
  * @module
  */
 import type { Leave } from "../../coordination/core/commands.ts";
-import { hasFeature } from "../../coordination/core/features.ts";
 import { memberOf } from "../../coordination/core/state.ts";
 import type { Strategy } from "../../coordination/strategy.ts";
 import type { MemberRuntime } from "../member_runtime.ts";
@@ -16,8 +15,7 @@ export function leaveCommand(
 ): Leave {
   const record = memberOf(state, member);
   const isDrained = record?.weight === 0 && options.member.weight !== 0;
-  const keepsVote = !permanent && !isDrained && record?.disk !== undefined && votes !== undefined &&
-    hasFeature(state, "keptVotes");
+  const keepsVote = !permanent && !isDrained && record?.disk !== undefined && votes !== undefined;
   const returns = !movesReplicas && !isDrained;
   return { type: "leave", member, returns, ...(keepsVote && { keepsVote }) };
 }

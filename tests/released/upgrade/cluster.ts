@@ -43,7 +43,6 @@ export async function upgradeCluster(kind: UpgradeName, upgrade: Upgrade): Promi
       build,
       "member.ts",
       {
-        protocol,
         dir: kind === "directories" || kind === "rollback" ? `${dir.path}/${i}` : undefined,
         databaseUrl: database?.url,
         options: {
@@ -58,7 +57,7 @@ export async function upgradeCluster(kind: UpgradeName, upgrade: Upgrade): Promi
     const members = NAMES.map((_, i) => startMember(released, i));
     await settle(members);
     const clients = [released, current[0]!].map((build) =>
-      processes.start(build, "client.ts", { endpoints: seeds, protocol } satisfies ClientSettings)
+      processes.start(build, "client.ts", { endpoints: seeds } satisfies ClientSettings)
     );
     await awaitProgress(processes, [...members, ...clients]);
     const steps = [...current, ...kind === "rollback" ? NAMES.map(() => released) : []];
@@ -73,7 +72,7 @@ export async function upgradeCluster(kind: UpgradeName, upgrade: Upgrade): Promi
       if (isUpgraded) await awaitLevel(members[i], kind === "rollback" ? protocol : MAX_PROTOCOL);
       await awaitProgress(processes, [...members, ...clients]);
       // Each CLI calls a member of the other version.
-      const target = { protocol, dir: dir.path, key: keysOf(processes.events, "write")[0]! };
+      const target = { dir: dir.path, key: keysOf(processes.events, "write")[0]! };
       if (step === 0) await useCli(current[0]!, { ...target, url: seeds[1]! });
       if (step === 0 || isUpgraded) await useCli(released, { ...target, url: seeds[i]! });
     }
@@ -120,7 +119,7 @@ async function awaitProgress({ events }: UpgradeProcesses, all: readonly Program
 
 async function useCli(
   { command, folder }: Build,
-  { protocol, url, key, dir }: { protocol: number; url: string; key: string; dir: string },
+  { url, key, dir }: { url: string; key: string; dir: string },
 ): Promise<void> {
   const cli = (...args: string[]): Promise<string> =>
     outputOf([...command, `${folder}cli/bin.mjs`, ...args, `--url=${url}`, "--timeout=60"], {
@@ -129,7 +128,6 @@ async function useCli(
     });
   assertStringIncludes(await cli("status", "--wait"), "healthy");
   assertStringIncludes(await cli("where", key), "127.0.0.1:");
-  if (protocol < 2) return;
   assertStringIncludes(await cli("get", "entries", key), key);
   assertStringIncludes(await cli("queues"), "tasks");
   // Only its leader lists a job, and the rebalance after a restart may be moving that.

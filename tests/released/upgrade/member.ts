@@ -1,5 +1,6 @@
-/** A member under load, on any release. Its argument is {@link MemberSettings} as JSON. */
+/** A member under load, on this release or the last. Its argument is {@link MemberSettings} as JSON. */
 import * as ck from "@ck/cluster";
+import { channel, queue } from "@ck/cluster/messaging";
 import { exclusive, objects, once } from "@ck/cluster/objects";
 import process from "node:process";
 import { isDeepStrictEqual } from "node:util";
@@ -9,16 +10,14 @@ import { holdLock, LISTS, type Operations, report, SECRET, startLoad, valueOf } 
 
 export interface MemberSettings {
   readonly options: ck.JoinOptions;
-  /** The protocol of the older release, which limits the features in use. */
-  readonly protocol: number;
   readonly dir: string | undefined;
   readonly databaseUrl: string | undefined;
 }
 
-const { options, protocol, dir, databaseUrl }: MemberSettings = JSON.parse(process.argv[2]!);
+const { options, dir, databaseUrl }: MemberSettings = JSON.parse(process.argv[2]!);
 const coordination = databaseUrl === undefined ? ck.raft(dir ? { dir } : {}) : ck.postgres({
   pool: new (await import("pg")).default.Pool({ connectionString: databaseUrl }),
-  ...protocol >= 3 && { persist: true },
+  persist: true,
 });
 const cluster = await ck.Cluster.join({ ...options, coordination, secret: SECRET });
 const store = cluster.store("entries");
@@ -29,21 +28,18 @@ const lists = objects(cluster, "list", ({ storage }) => ({
 }));
 once(cluster, "tick", "* * * * * *", ({ due }) => report({ type: "job", key: `${+due}` }));
 cluster.addEventListener("partitionLost", () => report({ type: "partitionLost" }));
+const [tasks, news] = [queue<string>(cluster, "tasks"), channel<string>(cluster, "news")];
+tasks.work(({ data }) => report({ type: "task", key: data }), { concurrency: 4 });
+await news.subscribe((sender) => report({ type: "received", key: sender }));
 
 const operations: Operations = {
   write: (key) => store.set(key, valueOf(key)),
   count: () => counts.update("count", (count = 0) => count + 1),
   call: (key, round) => lists.get(`list ${round % LISTS}`).add(key),
   lock: () => exclusive(cluster, "lock", holdLock),
+  add: (key) => tasks.add(key),
+  publish: async () => await news.publish(cluster.self.name),
 };
-if (protocol >= 2) {
-  const { channel, queue } = await import("@ck/cluster/messaging");
-  const [tasks, news] = [queue<string>(cluster, "tasks"), channel<string>(cluster, "news")];
-  tasks.work(({ data }) => report({ type: "task", key: data }), { concurrency: 4 });
-  await news.subscribe((sender) => report({ type: "received", key: sender }));
-  operations.add = (key) => tasks.add(key);
-  operations.publish = async () => await news.publish(cluster.self.name);
-}
 
 serveCalls({
   operations: () => Object.keys(operations),
@@ -52,7 +48,7 @@ serveCalls({
   /** Only in the current version, as the level is not public. */
   async level(): Promise<number> {
     const { internalsOf } = await import("../../../cluster/member/internals.ts");
-    const { levelOf } = await import("../../../cluster/coordination/protocol.ts");
+    const { levelOf } = await import("../../../cluster/coordination/core/levels.ts");
     return levelOf(internalsOf(cluster, "read the level").running("read the level").state);
   },
   isSettled: (size: number): boolean =>

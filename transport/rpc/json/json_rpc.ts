@@ -1,5 +1,5 @@
 /**
- * The RPC of protocol 1: JSON over one lazily dialled stream per peer. The control plane uses it at every level.
+ * The control plane's RPC: JSON over one lazily dialled stream per peer.
  *
  * @module
  */

@@ -26,9 +26,9 @@ export interface ClusterSummary {
    * sender knows them.
    */
   readonly awaited?: readonly MemberId[] | null;
-  /** With persistence, once it has a state of this cluster. Releases up to 0.7.0 send none. */
+  /** With persistence, once it has a state of this cluster. */
   readonly history?: History;
-  /** With persistence. Releases up to 0.8.0 send none. */
+  /** With persistence. */
   readonly commitIndex?: number;
 }
 

@@ -78,7 +78,7 @@ export class AddressChecks {
   /**
    * Records the end of a visit.
    *
-   * @param outcome `unanswered` includes a peer of an earlier release, and proves nothing.
+   * @param outcome `unanswered` proves nothing.
    */
   visited(addr: string, outcome: "settled" | "failed" | "unanswered", nowMs: number): void {
     const target = this.#targets.get(addr);

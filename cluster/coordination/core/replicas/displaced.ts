@@ -6,7 +6,6 @@
  * @module
  */
 import { listed } from "../../../../kit/pure/words.ts";
-import { hasFeature } from "../features.ts";
 import {
   incarnationOf,
   type MemberId,
@@ -91,20 +90,14 @@ export function replacementObstacle(
   profile: Pick<Profile, "disk" | "persists" | "origin">,
 ): string | undefined {
   if (profile.origin === originOf(holder)) return undefined;
-  const needed = state.partitions.filter((record) => dependsOn(state, record, holder));
-  if (needed.length === 0) return undefined;
-  const cause = `some partitions are only in the directory of ${holder.name}`;
   // Persistence is permanent, and would then refuse this member's earlier configuration.
-  if (profile.persists && profile.disk === undefined && state.persistence === undefined) {
-    return `${cause}: start it with 'dir' again, and drain it to another member before you switch to 'persist'. ` +
-      "If that directory is lost, start without 'persist' and call remove()";
-  }
-  // Without a record of displaced replicas, the last in-sync one must stay listed.
-  if (hasFeature(state, "displacedReplicas") || needed.every(({ inSync }) => inSync.length > 1)) {
+  const switches = profile.persists && profile.disk === undefined &&
+    state.persistence === undefined;
+  if (!switches || !state.partitions.some((record) => dependsOn(state, record, holder))) {
     return undefined;
   }
-  return `${cause}: start it with that directory. If that is lost, start a member of another name, ` +
-    `and call remove("${holder.name}") there to give up that data`;
+  return `some partitions are only in the directory of ${holder.name}: start it with 'dir' again, and drain it to another member before you switch to 'persist'. ` +
+    "If that directory is lost, start without 'persist' and call remove()";
 }
 
 /** Cause and both remedies, if partitions wait for displaced replicas. */

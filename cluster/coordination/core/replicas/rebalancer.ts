@@ -17,7 +17,6 @@ import {
   samePlacement,
   samePlacementInputs,
 } from "./planning.ts";
-import { levelOf } from "../levels.ts";
 import { heldReplicas } from "./probation.ts";
 import { ReplicaRetention } from "./replica_retention.ts";
 import type { MemberId, MemberRecord, Move, PartitionRecord, State } from "../state.ts";
@@ -225,7 +224,7 @@ export class Rebalancer {
       }
     }
     const inProgress = running(state);
-    const perMember = this.#window.update(inProgress, nowMs, levelOf(state));
+    const perMember = this.#window.update(inProgress, nowMs);
     // Transfers by the application keep the fixed limit, since their cost is unknown.
     const limits = holders.some(({ hasAppData }) => hasAppData) ? {} : { perMember };
     const started = [

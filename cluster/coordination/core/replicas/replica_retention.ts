@@ -21,7 +21,7 @@ export interface LogReport {
   /** `member#addedVersion`. */
   readonly replicaId: string;
   readonly last: LogEnd;
-  /** It was loaded from a disk, and not compared with another since. Releases up to 0.7.0 never say so. */
+  /** It was loaded from a disk, and not compared with another since. */
   readonly isUncompared?: true;
 }
 

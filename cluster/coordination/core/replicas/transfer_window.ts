@@ -1,5 +1,4 @@
 import type { Move } from "../../placement/mod.ts";
-import { hasFeature } from "../features.ts";
 
 const MIN_TRANSFERS = 2;
 const MAX_TRANSFERS = 32;
@@ -35,7 +34,7 @@ export class TransferWindow {
   >();
 
   /** Takes the transfers in progress, and returns the limit. */
-  update(running: readonly Move[], nowMs: number, level: number): number {
+  update(running: readonly Move[], nowMs: number): number {
     const keyOf = ({ partition, to }: Move) => `${partition} ${to}`;
     const keys = new Set(running.map(keyOf));
     this.#completed = this.#completed.filter(({ atMs }) => nowMs - atMs < MAX_PERIOD_MS);
@@ -50,9 +49,7 @@ export class TransferWindow {
       endsOf,
     );
     const longestMs = this.#roundTripMs([...this.#roundTrips.keys()]);
-    const initial = !hasFeature({ level }, "sharedTransferWindow")
-      ? 0
-      : Math.floor(longestMs / ROUND_TRIP_MS_PER_TRANSFER);
+    const initial = Math.floor(longestMs / ROUND_TRIP_MS_PER_TRANSFER);
     return Math.min(
       MAX_TRANSFERS,
       Math.max(MIN_TRANSFERS, initial, ...countsOf(senders), ...countsOf(ends)),

@@ -16,7 +16,7 @@ export interface Heartbeat {
   readonly id: string;
   /** Counts the writes of a term. */
   readonly beat: number;
-  /** The verifier of the holder's primary secret. Releases before 0.4.0 write none. */
+  /** The verifier of the holder's primary secret. A key that a release before 0.4.0 wrote has none. */
   readonly verifier?: string;
   /** The cluster refuses other secrets even while it is stopped. */
   readonly pinned?: true;

@@ -8,6 +8,8 @@
  * @module
  */
 import { isAfter, lineageOf, nextId } from "../../core/bootstrap/hello.ts";
+import type { Command, Outcome } from "../../core/commands.ts";
+import { migrationOf } from "../../core/migration.ts";
 import { reduce } from "../../core/reducer/reduce.ts";
 import { memberOf, NO_STATE, type State } from "../../core/state.ts";
 import { levelOf } from "../../core/levels.ts";
@@ -70,8 +72,16 @@ export interface TermStart {
   readonly draw: number;
 }
 
-/** What a new controller writes first. */
-export function firstDocument({ stored, lost, wallMs, draw, ...shape }: TermStart): Document {
+/** What a new controller writes first. An old state is migrated in that one write. */
+export function firstDocument(start: TermStart): Document {
+  const document = continued(start);
+  return migrationOf(document.state).reduce(
+    (before, command) => withCommand(before, command).document,
+    document,
+  );
+}
+
+function continued({ stored, lost, wallMs, draw, ...shape }: TermStart): Document {
   const before = stored?.state ?? NO_STATE;
   const baseVersion = Math.max(versionAt(wallMs), before.version, lost?.version ?? 0) +
     Math.floor((1 + draw) * 2 ** 18);
@@ -110,6 +120,16 @@ function missedDeploy({ state, gaps }: Document, lost: State, wallMs: number): b
   }
   return state.members.every(({ id }) => memberOf(lost, id)?.session === undefined) &&
     state.members.some(({ session, isNew }) => session ? session.number < forkVersion : !isNew);
+}
+
+/** Applies a command to a document. */
+export function withCommand(
+  before: Document,
+  command: Command,
+): { readonly document: Document; readonly outcome: Outcome } {
+  const { version, baseVersion } = before.state;
+  const { state, outcome } = reduce(before.state, command, version + 1 - baseVersion);
+  return { document: withState(before, state), outcome };
 }
 
 /** Continues a document with the next state, and records the versions that it skips. */

@@ -1,3 +1,4 @@
+import { isOldPeer } from "../../core/migration.ts";
 import { type Announcement, type Layout, parseAnnouncement } from "./announcement.ts";
 import type { KnownMember } from "./state.ts";
 
@@ -24,6 +25,8 @@ export class MemberRoster {
   #records = new Map<string, Remembered>();
   /** Members that are ignored because their partitioning differs. */
   incompatible: readonly string[] = [];
+  /** Live members that are ignored because they speak only an earlier protocol. */
+  old: readonly string[] = [];
 
   /** @param evictAfterMs How long an unreachable member stays. */
   constructor(evictAfterMs: number) {
@@ -47,11 +50,16 @@ export class MemberRoster {
   update(all: readonly GossipPeer[], layout: Layout, nowMs: number): readonly KnownMember[] {
     const records = new Map<string, Remembered>();
     const incompatible: string[] = [];
+    const old: string[] = [];
     const members = all.flatMap(({ name, down, text }): readonly KnownMember[] => {
       const before = this.#records.get(name);
       const announced = parseAnnouncement(text);
       const announcement = announced ?? before?.announcement;
       if (announcement === undefined) return [];
+      if (isOldPeer(announcement)) {
+        if (!down) old.push(name);
+        return [];
+      }
       if (announcement.partitions !== layout.partitions || announcement.hash !== layout.hash) {
         incompatible.push(name);
         return [];
@@ -66,6 +74,7 @@ export class MemberRoster {
     });
     this.#records = records;
     this.incompatible = incompatible;
+    this.old = old;
     return members;
   }
 }

@@ -1,5 +1,5 @@
 /**
- * Asks all live members what they keep. The cluster must be at protocol level 2.
+ * Asks all live members what they keep.
  *
  * @module
  */

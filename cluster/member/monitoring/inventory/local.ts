@@ -23,10 +23,9 @@ import type { Service, ServiceContext } from "../../service.ts";
 import { ledEntries, selected } from "./sizes.ts";
 import { failuresOf, Traffic } from "./traffic.ts";
 
-/** From protocol level 2. */
 export const INVENTORY: Method<InventoryQuery, unknown> = jsonMethod("inventory", "bulk");
 
-/** Members of all releases expect these fields in a report. The services fill them. */
+/** Every report has these fields. The services fill them. */
 const REQUIRED = {
   jobs: [],
   counts: { locks: 0, lockWaiters: 0, singletons: 0 },

@@ -3,7 +3,6 @@
  *
  * @module
  */
-import { hasFeature } from "../../../coordination/core/features.ts";
 import { overallHealth } from "../../../../dashboard/core/reading.ts";
 import { Dashboard } from "../../../../dashboard/dashboard.ts";
 import { type EventStatus, MAX_EVENTS, type Status } from "../../../../dashboard/status.ts";
@@ -63,7 +62,7 @@ class Gatherer {
     const query = { details: this.#details, prefix: "", limit: MAX_ROWS };
     const [round, inventory] = await Promise.all([
       reporter && this.#poll(reporter),
-      reporter?.hasConsensus && hasFeature(reporter.runtime.state, "inventory")
+      reporter?.hasConsensus && reporter.runtime.state.cluster !== ""
         ? gatherInventory(reporter.runtime, query, ANSWER_TIMEOUT_MS)
         : undefined,
     ]);
