@@ -4,7 +4,6 @@
  * @module
  */
 import type { StoreEntry } from "../cluster/mod.ts";
-import { hasFeature } from "../cluster/coordination/core/features.ts";
 import { nodeCrypto } from "../kit/node_crypto.ts";
 import { AWAIT_PENDING_WRITES, IF_EXISTS } from "../cluster/store/caller/arguments.ts";
 import type { AdapterHost } from "./_host.ts";
@@ -90,9 +89,6 @@ export class Entries<V> {
   /** Like {@link set}, but an absent key stays absent. */
   async replace(key: string, value: V, ttlMs: number): Promise<void> {
     if (ttlMs <= 0) return await this.delete(key);
-    if (!hasFeature(this.#calls, "conditionalReplace")) {
-      return void await this.replaceIf(key, value, ttlMs, () => true);
-    }
     await this.#calls.run((store, signal) => {
       const options = { ttlMs, signal, [IF_EXISTS]: true };
       return store.set(storeKey(key), wrap(key, value), options);
@@ -109,7 +105,7 @@ export class Entries<V> {
         if (!isReplaced) return old;
         return ttlMs <= 0 ? undefined : wrap(key, value);
       }, { signal });
-      if (!isReplaced || ttlMs <= 0 || !hasFeature(this.#calls, "expiry")) return isReplaced;
+      if (!isReplaced || ttlMs <= 0) return isReplaced;
       return await store.touch(stored, { ttlMs, signal });
     });
   }

@@ -10,12 +10,10 @@ import { HostResolver } from "../cluster/member/handles/host_resolver.ts";
 import type { Cluster, StoreOptions } from "../cluster/mod.ts";
 import { CALL_TIMEOUT_MS } from "../cluster/coordination/core/timing.ts";
 import { ClusterError } from "../cluster/coordination/errors.ts";
-import { levelOf } from "../cluster/coordination/protocol.ts";
 import { systemClock } from "../kit/clock.ts";
 import { detached } from "../kit/context.ts";
 import { LogThrottle } from "../kit/logger.ts";
 import { Queue } from "../kit/pure/queue.ts";
-import { FOR_ADAPTER } from "../cluster/store/caller/arguments.ts";
 import { Deadlines } from "./_deadlines.ts";
 import type { AdapterHost, ReadyHost } from "./_host.ts";
 import type { AdapterOptions } from "./_options.ts";
@@ -65,7 +63,7 @@ export class StoreCalls<V> {
         "check the client's endpoints, or the member's log";
       return `A call that waited for createClient() or Cluster.join() timed out after ${joinTimeoutMs} ms: ${why}`;
     });
-    const policy = { evict, maxBytes, persist, [FOR_ADAPTER]: true } as StoreOptions;
+    const policy = { evict, maxBytes, persist } as StoreOptions;
     this.#resolver = new HostResolver(cluster, action, {
       attach: (host, { onStart }) => {
         this.#name = name === undefined ? defaultName(host) : name;
@@ -92,11 +90,6 @@ export class StoreCalls<V> {
   /** `undefined` on a client, and until the member has joined. */
   get member(): Cluster | undefined {
     return this.#member;
-  }
-
-  /** The cluster's protocol level; 0 until the member has started. */
-  get level(): number {
-    return this.#context === undefined ? 0 : levelOf(this.#context.state);
   }
 
   /** `undefined` on a client, and until the member has started. */

@@ -262,9 +262,6 @@ describe("bullmqBackend() in virtual time", needs("env", "read", "sys"), () => {
     await members[0].close();
     const { code } = await assertRejects(() => queue.count(), Error, "is closed");
     assertEquals(code, "ECONNREFUSED");
-
-    await using old = on((await clusterOf("a", { maxProtocol: 4 })).members[0]);
-    await assertRefused(old.queue("q").add("job", 1), "upgradePending", "protocol version 5");
-    assert(bull.errors.length + old.errors.length === 0);
+    assertEquals(bull.errors, []);
   });
 });

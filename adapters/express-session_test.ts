@@ -84,34 +84,32 @@ describe("sessionStore with Express", needs("net", "env", "read"), () => {
     assertEquals(await browser.get(`/${alive[1]}/me`), "nobody");
   });
 
-  for (const maxProtocol of [2, 3]) {
-    it(`does not write back a session that ended during a slow request, at level ${maxProtocol}`, async () => {
-      const { members } = await clusterOf("abcde", { maxProtocol });
-      await using browser = await site(members, { maxAge: MINUTE });
-      const store = sessionStore(members[3]);
-      for (const path of ["/1/slow", "/1/slow?save", "/1/slow?reload"]) {
-        for (const end of [() => browser.get("/2/logout"), () => call(store, "clear")]) {
-          await browser.get("/0/login");
-          browser.slow.meanwhile = end;
-          await browser.get(path);
-          assertEquals([await browser.get("/4/me"), await call(store, "length")], ["nobody", 0]);
-        }
+  it("does not write back a session that ended during a slow request", async () => {
+    const { members } = await clusterOf("abcde");
+    await using browser = await site(members, { maxAge: MINUTE });
+    const store = sessionStore(members[3]);
+    for (const path of ["/1/slow", "/1/slow?save", "/1/slow?reload"]) {
+      for (const end of [() => browser.get("/2/logout"), () => call(store, "clear")]) {
+        await browser.get("/0/login");
+        browser.slow.meanwhile = end;
+        await browser.get(path);
+        assertEquals([await browser.get("/4/me"), await call(store, "length")], ["nobody", 0]);
       }
-      await browser.get("/1/slow?save"); // a new session, cleared after its first save
-      assertEquals(await call(store, "length"), 0);
-    });
+    }
+    await browser.get("/1/slow?save"); // a new session, cleared after its first save
+    assertEquals(await call(store, "length"), 0);
+  });
 
-    it(`stores each change of a session, and restarts its idle time, at level ${maxProtocol}`, async () => {
-      const { world, members } = await clusterOf("abcde", { maxProtocol });
-      await using browser = await site(members, { maxAge: 5_000 });
-      for (const i of [1, 2, 3]) {
-        assertEquals(await browser.get(`/${i}/slow`), `undefined${"+".repeat(i)}`);
-        await world.advance(4_000);
-      }
-      await world.advance(2_000);
-      assertEquals(await browser.get("/0/slow"), "undefined+");
-    });
-  }
+  it("stores each change of a session, and restarts its idle time", async () => {
+    const { world, members } = await clusterOf("abcde");
+    await using browser = await site(members, { maxAge: 5_000 });
+    for (const i of [1, 2, 3]) {
+      assertEquals(await browser.get(`/${i}/slow`), `undefined${"+".repeat(i)}`);
+      await world.advance(4_000);
+    }
+    await world.advance(2_000);
+    assertEquals(await browser.get("/0/slow"), "undefined+");
+  });
 
   for (
     const [by, cookie, options] of [["maxAge", { maxAge: IDLE_MS }], ["ttlMs", {}, {

@@ -89,19 +89,9 @@ function recorded(method) {
   return { calls, [Symbol.dispose]: () => prototype[method] = original };
 }
 
-for (const maxProtocol of [6, 7]) {
-  describe(
-    `adapters on a client or a function, at level ${maxProtocol}`,
-    NEEDS,
-    () => testAdapters(maxProtocol),
-  );
-}
-
-function testAdapters(maxProtocol) {
+describe("adapters on a client or a function", NEEDS, () => {
   let member, client;
-  before(async () =>
-    client = await connect((member = await join(undefined, { maxProtocol })).self.addr)
-  );
+  before(async () => client = await connect((member = await join()).self.addr));
   after(() => client.close().then(() => member.close()));
 
   it("share their entries with those on a member", async () => {
@@ -196,7 +186,7 @@ function testAdapters(maxProtocol) {
     replaceResponse(lost);
     assertEquals(await auth.getAndDelete("token"), "once");
     replaceResponse(lost);
-    assertEquals(await auth.increment("twice", 60), maxProtocol < 7 ? 2 : 1);
+    assertEquals(await auth.increment("twice", 60), 1);
   });
 
   it("fail after timeoutMs", async () => {
@@ -213,7 +203,7 @@ function testAdapters(maxProtocol) {
     assertEquals(await a.io.serverSideEmitWithAck("who"), ["member"]);
     assertEquals(await b.io.serverSideEmitWithAck("who"), ["client"]);
   });
-}
+});
 
 describe("adapters whose client starts before the members", NEEDS, () => {
   it("work once a member is up, unless the secret is wrong", async () => {

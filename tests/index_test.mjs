@@ -22,7 +22,6 @@ import "../cluster/acceptance/migration_test.ts";
 import "../cluster/acceptance/other_strategy_test.ts";
 import "../cluster/acceptance/overload_test.ts";
 import "../cluster/acceptance/superseded_test.ts";
-import "../cluster/client/compat/store_test.ts";
 import "../cluster/client/data/link_test.ts";
 import "../cluster/client/data/pin_test.ts";
 import "../cluster/client/data/session_test.ts";

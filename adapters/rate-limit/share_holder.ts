@@ -3,7 +3,6 @@
  *
  * @module
  */
-import { hasFeature } from "../../cluster/coordination/core/features.ts";
 import type { State } from "../../cluster/coordination/core/state.ts";
 import type { Engine } from "../../cluster/coordination/engine.ts";
 import { detached } from "../../kit/context.ts";
@@ -85,7 +84,6 @@ export class ShareHolder {
    * not start earlier, or this one could remove its grant.
    */
   retire(onRetired: () => void): void {
-    if (!hasFeature(this.#options.engine.data, "windowCounts")) return onRetired();
     this.#onRetired = onRetired;
     this.release();
   }
@@ -99,7 +97,7 @@ export class ShareHolder {
   check(): void {
     const { engine } = this.#options;
     this.#isOutdated = true;
-    if (this.#isChecking || this.#isClosed || !hasFeature(engine.data, "windowCounts")) return;
+    if (this.#isChecking || this.#isClosed) return;
     this.#cancelRetry?.();
     this.#members = engine.state.members;
     this.#isOutdated = false;

@@ -164,9 +164,9 @@ describe("rateLimitStore with a tolerance", () => {
     assertEquals(await stored(members[1]), 1);
   });
 
-  it("counts exactly if the limit is small or unknown, or the protocol is older", async () => {
-    for (const [options, limit] of [[{}, 29], [{}, () => LIMIT], [{ maxProtocol: 4 }, LIMIT]]) {
-      const { stores } = await limiters(options, limit);
+  it("counts exactly if the limit is small or unknown", async () => {
+    for (const limit of [29, () => LIMIT]) {
+      const { stores } = await limiters({}, limit);
       for (const i of range(12)) {
         assertEquals((await stores[i % 3].increment("ada")).totalHits, i + 1);
       }
@@ -309,30 +309,28 @@ describe("rateLimitStore with a tolerance", () => {
     assertEquals(await sharesOf(a), [SHARE]);
   });
 
-  for (const options of [{}, { maxProtocol: 4 }]) {
-    it(`leaves nothing of an idle limiter on its member (${JSON.stringify(options)})`, async () => {
-      const { world, members: [a] } = await clusterOf("a", options);
-      const { components, watchers, shutdown, calls } = runtimeOf(a);
-      await limiterOn(a).increment("ada"); // starts what all adapters share
-      await world.advance(61_000);
-      let held = 0;
-      for (const [owner, name] of [[watchers, "subscribe"], [shutdown, "add"], [calls, "onStop"]]) {
-        const add = owner[name].bind(owner);
-        owner[name] = (...args) => {
-          const remove = add(...args);
-          held++;
-          return () => (held--, remove());
-        };
-      }
-      const counts = () => [components.find({ name: "local limiters" }).size, held];
-      const stores = range(5).map((i) => limiterOn(a, LIMIT + i));
-      await world.advance(1_000);
-      await burst(20, stores);
-      assertEquals(counts(), [5, 15]);
-      await world.advance(61_000);
-      assertEquals(counts(), [0, 0]);
-    });
-  }
+  it("leaves nothing of an idle limiter on its member", async () => {
+    const { world, members: [a] } = await clusterOf("a");
+    const { components, watchers, shutdown, calls } = runtimeOf(a);
+    await limiterOn(a).increment("ada"); // starts what all adapters share
+    await world.advance(61_000);
+    let held = 0;
+    for (const [owner, name] of [[watchers, "subscribe"], [shutdown, "add"], [calls, "onStop"]]) {
+      const add = owner[name].bind(owner);
+      owner[name] = (...args) => {
+        const remove = add(...args);
+        held++;
+        return () => (held--, remove());
+      };
+    }
+    const counts = () => [components.find({ name: "local limiters" }).size, held];
+    const stores = range(5).map((i) => limiterOn(a, LIMIT + i));
+    await world.advance(1_000);
+    await burst(20, stores);
+    assertEquals(counts(), [5, 15]);
+    await world.advance(61_000);
+    assertEquals(counts(), [0, 0]);
+  });
 
   it("has one share for equal limiters of a member", async () => {
     const { members, stores } = await limiters();

@@ -4,7 +4,6 @@ import type { ClusterMessage, ClusterResponse } from "socket.io-adapter";
 import { mayReconnect } from "../../cluster/member/handles/client_internals.ts";
 import { HostResolver } from "../../cluster/member/handles/host_resolver.ts";
 import type { HostInternals } from "../../cluster/member/internals.ts";
-import { hasFeature } from "../../cluster/coordination/core/features.ts";
 import { type Logger, LogThrottle } from "../../kit/logger.ts";
 import { pauseAtMost } from "../../kit/scheduling/clock_waits.ts";
 import { channelOf, enqueue } from "../../cluster/services/channels/api/channel.ts";
@@ -20,7 +19,7 @@ export type Packet = ClusterMessage | ClusterResponse;
 
 /** The member or client, as the adapters of all namespaces of one server share it. */
 export class Host {
-  /** `local`: the member has not started, or is at protocol level 1. */
+  /** `local`: the member has not started. */
   state: "joining" | "failed" | "local" | "ready" = "joining";
   /** The size of the packets that wait for the join or for subscriptions. */
   heldBytes: number = 0;
@@ -116,7 +115,7 @@ export class Host {
     internals.onStart((context) => {
       this.#context = context;
       const update = (): void => {
-        if (hasFeature(context.state, "channels")) setReady();
+        if (context.state.partitions.length > 0) setReady();
       };
       context.watchers.subscribe(update, () => {});
       update();

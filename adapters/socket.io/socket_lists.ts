@@ -7,7 +7,7 @@
 import type { Logger } from "../../kit/logger.ts";
 import { encodablePart, plain } from "./plain.ts";
 
-/** Ends the id of a request whose sender joins parts. One of 0.8.0 would take a part for the whole. */
+/** Ends the id of each request, since a server of release 0.9.0 splits its response only then. */
 export const ACCEPTS_PARTS = "+";
 
 /** A part ends at this lower bound of its length, which leaves room for JSON's escapes. */
@@ -36,14 +36,12 @@ export function* partsOf(
     for (const name of ["data", "handshake"]) {
       socket[name] = encodablePart(socket[name], `socket.${name}`, report, logger);
     }
-    if (requestId.endsWith(ACCEPTS_PARTS)) {
-      const added = plain(socket, "socket", false).length;
-      if (part.length > 0 && length + added > PART_LENGTH) {
-        yield { requestId, sockets: part, total };
-        [part, length] = [[], 0];
-      }
-      length += added;
+    const added = plain(socket, "socket", false).length;
+    if (part.length > 0 && length + added > PART_LENGTH) {
+      yield { requestId, sockets: part, total };
+      [part, length] = [[], 0];
     }
+    length += added;
     part.push(socket);
   }
   yield { requestId, sockets: part, ...(part.length < total && { total }) };

@@ -76,7 +76,7 @@ export interface ClusterClient extends AsyncDisposable {
   ): Promise<Quorum<R>>;
   /**
    * A store of the cluster. As on a member, the calls of a key take effect in order and at most once,
-   * also across a change of member. That needs protocol level 7.
+   * also across a change of member.
    *
    * @example Usage
    * ```ts
@@ -98,7 +98,7 @@ export interface ClusterClient extends AsyncDisposable {
   /** The objects of a kind that the members declare. `T` has their methods. A call that may have run is never repeated. @throws {TypeError} Without `secret`. */
   objects<T extends object>(kind: string): ClientObjects<T>;
   /**
-   * A queue of the cluster, to add tasks to and to work on. From protocol level 7, each `add` takes effect at
+   * A queue of the cluster, to add tasks to and to work on. Each `add` takes effect at
    * most once, and those of a key in order, also across a change of member.
    *
    * @example Usage
@@ -170,7 +170,7 @@ export interface ClusterClient extends AsyncDisposable {
    * @param name 1 to 512 characters.
    * @returns What `work` returns, also if the lock was lost; rejects with what it throws.
    * @throws {ClusterError} `work` did not run. `noMajority`: no place in the queue was stored for 30 s.
-   * `overloaded`: this client has 1,000 calls, or clients have 10,000 in the partition. `full`, `upgradePending`.
+   * `overloaded`: this client has 1,000 calls, or clients have 10,000 in the partition. `full`.
    * @throws {TypeError | RangeError} Without `secret`, or when an argument is wrong.
    */
   exclusive<R>(

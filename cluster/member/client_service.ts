@@ -12,7 +12,7 @@ import type { RequestContext, StoreHost } from "../store/caller/member.ts";
 import type { HostInternals } from "./internals.ts";
 import type { ClientOrder } from "./relay/order.ts";
 import type { ClientRequest, ClientResponse, Served, ServiceRequest } from "./relay/protocol.ts";
-import type { LateCopy, Repeat, SafeRequest, UnorderedRequest } from "./relay/requests.ts";
+import type { LateCopy, SafeRequest } from "./relay/requests.ts";
 
 /** The client, as a service may use it. `Request` is the type of that service's requests. */
 export interface ServiceClient<Request> extends Omit<Caller, "data"> {
@@ -72,11 +72,6 @@ export interface ClientSession<Request> {
     lateCopy: LateCopy,
     options: RequestOptions,
   ): Promise<Served>;
-  /** As `request`, below protocol level 7. Only there does the caller say whether it may be repeated. */
-  requestUnordered(
-    request: UnorderedRequest<Request | ClientRequest>,
-    options: UnorderedOptions,
-  ): Promise<Served>;
   close(): void;
 }
 
@@ -111,9 +106,4 @@ export interface RequestOptions {
   readonly orderKey?: string;
   /** Gets the stream on which the request was executed. */
   readonly served?: (link: ClientLink) => void;
-}
-
-/** Options of {@link ClientSession.requestUnordered}. */
-export interface UnorderedOptions extends Pick<RequestOptions, "signal"> {
-  readonly repeat?: Repeat;
 }

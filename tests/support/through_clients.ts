@@ -19,7 +19,6 @@ import {
   coordination,
   type SimulatedHost,
 } from "../../cluster/coordination/coordination.ts";
-import { hasFeature } from "../../cluster/coordination/core/features.ts";
 import { CALL_TIMEOUT_MS } from "../../cluster/coordination/core/timing.ts";
 import { clients } from "./callers.ts";
 import { virtualClient } from "../../sim/cluster/clients/virtual_client.ts";
@@ -45,7 +44,6 @@ Cluster.join = async (options = {}) => {
   const { state, view, options: { clusterName } } = engineInternalsOf(member, "test").running(
     "test",
   );
-  if (!hasFeature(state, "clientOperations")) return member;
   // The member's own handlers must stay on the host's transport.
   const dial: Transport["dial"] = (...args) => host.transport.dial(...args);
   const transport = { dial, serve() {}, close() {} } as unknown as SimulatedHost["transport"];

@@ -8,7 +8,6 @@ import { RELEASE } from "../../../kit/release.ts";
 import { StoppedError } from "../../../kit/stopped_error.ts";
 import type { ClientLink, ServiceClient } from "../../member/client_service.ts";
 import { MAX_STALLED, type Routing } from "../../member/relay/protocol.ts";
-import { hasAllFeatures, hasFeature, levelFor } from "../../coordination/core/features.ts";
 import { NO_STATE, type State } from "../../coordination/core/state.ts";
 import { timingOf } from "../../coordination/core/timing.ts";
 import type { Caller, Endpoint } from "../../coordination/engine.ts";
@@ -26,7 +25,7 @@ import type { Callback } from "../../../transport/rpc/method.ts";
 import { mayReconnect } from "../../member/handles/client_internals.ts";
 import type { ClientContext } from "../scope.ts";
 import type { ClientEnvironment } from "./environment.ts";
-import type { Link } from "./link.ts";
+import type { Link, LinkOptions } from "./link.ts";
 import { ClientOrder } from "../../member/relay/order.ts";
 import { ClientPolicies } from "./policies.ts";
 import { Session } from "./session.ts";
@@ -64,6 +63,7 @@ export class ClientCaller implements ServiceClient<never> {
   local!: Caller["local"];
   partition!: (key: string) => number;
   readonly #reports = new LogThrottle(REPORT_INTERVAL_MS);
+  readonly #supported: LinkOptions["supported"] = {};
   #link: Link | undefined;
   #routing: Routing | undefined;
   #isConnecting = false;
@@ -86,15 +86,15 @@ export class ClientCaller implements ServiceClient<never> {
       partition: (key) => this.partition(key),
       running: (action) => {
         if (this.requests.isClosed) throw new StoppedError(action);
-        // A call that the level of a lost link refuses would otherwise never learn of an upgrade.
-        if (!this.session.link && !hasAllFeatures(this.data)) this.#reconnect();
         return this;
       },
     };
     this.leases = new Session(context, environment, {
+      supported: this.#supported,
       restore: (link) => this.policies.restore(link),
     });
     this.session = new Session(context, environment, {
+      supported: this.#supported,
       detectsFreezes: true,
       restore: (link) => this.policies.restore(link),
       // The workers of other processes need the policies, even while this client is idle.
@@ -155,8 +155,13 @@ export class ClientCaller implements ServiceClient<never> {
     restore: (link: ClientLink) => Promise<void>,
     staysConnected: () => boolean,
   ): Session {
-    const options = { restore, restoresFirst: true, staysConnected, follow: () => ({}) };
-    return new Session(this.session.context, this.environment, options);
+    return new Session(this.session.context, this.environment, {
+      supported: this.#supported,
+      restore,
+      restoresFirst: true,
+      staysConnected,
+      follow: () => ({}),
+    });
   }
 
   leaderAddrOf(partition: number): string | undefined {
@@ -175,11 +180,11 @@ export class ClientCaller implements ServiceClient<never> {
 
   #route(partition: number, operation: Operation, callback: Callback<Result>): void {
     const { link } = this.session;
-    if (link === undefined) {
+    // A member without consensus sends no routing, and responds to `ready` with the error.
+    if (link?.routing === undefined) {
       this.#reconnect();
       callback.resolve(REFUSED.notLeader);
-    } else if (!hasFeature(this.data, "clientOperations")) callback.resolve(REFUSED.unsupported);
-    else if (this.policies.holds(link, operation)) callback.resolve(REFUSED.busy);
+    } else if (this.policies.holds(link, operation)) callback.resolve(REFUSED.busy);
     else link.execute({ partition, operation }, callback);
   }
 
@@ -205,16 +210,11 @@ export class ClientCaller implements ServiceClient<never> {
 
   #follow(link: Link): void {
     const hasMoved = link !== this.#link;
-    if (!hasMoved && link.routing === this.#routing) return;
+    if (link.routing === undefined || (!hasMoved && link.routing === this.#routing)) return;
     this.#link = link;
     this.#routing = link.routing;
-    const { received, view } = this.session.context.cache;
-    const { hash = received!.hash, leaseMs = 0, failoverMs = 0, level = 0 } = link.routing ?? {};
-    const leaders = link.routing?.leaders ?? view.partitions.map(() => null);
-    // The requests for earlier releases cannot express the later features of stores.
-    this.data.level = hasFeature({ level }, "clientOperations")
-      ? level
-      : levelFor("storeOperations");
+    const { hash, leaseMs, failoverMs, level, leaders } = link.routing;
+    this.data.level = level;
     // A client cannot tell a lost majority from a failover, so its calls never fail early.
     this.local = { leaseMs, failoverMs, timing: timingOf(leaseMs), hasQuorum: true };
     this.partition = partitioner(leaders.length, hash as "xxh64");
@@ -224,7 +224,7 @@ export class ClientCaller implements ServiceClient<never> {
       lagging: [],
       ...leader && { leader: { member: `${leader[0]}`, session: 0, epoch: leader[1] } },
     }));
-    this.state = { ...NO_STATE, level: this.data.level, partitions };
+    this.state = { ...NO_STATE, level, partitions };
     this.requests.update(this.state, hasMoved);
   }
 

@@ -437,7 +437,7 @@ describe("a client with the secret", needs("net", "env", "sys"), () => {
       timeoutMs: 30_000,
       onError() {},
     });
-    const request = { type: "store", store: "things", method: "get", args: ['"key"'] };
+    const request = { type: "ready" };
     const response = await rpc.request(open.self.addr, REQUEST, request).finally(() => rpc.close());
     assertEquals(response, { type: "refused", why: "noSecret" });
   });

@@ -5,10 +5,9 @@ import { Server } from "socket.io";
 import { createAdapter } from "../../../adapters/socket.io.ts";
 import { backendOf } from "../../coordination/coordination.ts";
 import { channel, queue } from "../../services/messaging.ts";
-import { lists } from "../../services/collections/mod.ts";
 import { acquire, exclusive } from "../../services/jobs/mod.ts";
 import { objects } from "../../services/objects/mod.ts";
-import { assertRefused, clusterOf, MIB, range, usageOf } from "../../store/_harness.ts";
+import { assertRefused, clusterOf, range, usageOf } from "../../store/_harness.ts";
 import { runtimeOf } from "../../store/wal/_harness.ts";
 import { virtualClient } from "../../../sim/cluster/clients/virtual_client.ts";
 import { clientInternalsOf } from "../../member/handles/client_internals.ts";
@@ -117,36 +116,6 @@ describe("a client's calls", () => {
     await world.advance(40_000);
     assertEquals(records(), [0, 0]);
   });
-
-  it("gain the new guarantees when the cluster is upgraded", async () => {
-    const { world, client, join, members: [a] } = await setUp("a", { maxProtocol: 6 });
-    const store = client.store("s"), tasks = client.queue("q", { keepResultMs: 60_000 });
-    assertEquals((await Promise.all([store.update("key", () => MIB), world.advance(100)]))[0], MIB);
-    await Promise.all([tasks.add(1), world.advance(1_000)]);
-    await assertRefused(store.getOrSet("key", () => 2), "upgradePending");
-    const b = await join("b", { maxProtocol: 7 });
-    clientInternalsOf(client, "test").running("test").session.context.cache.view =
-      runtimeOf(b).view;
-    await a.leave();
-    await world.advance(10_000);
-    assertEquals([await store.getOrSet("key", () => 2), (await tasks.stats()).waiting], [MIB, 1]);
-  });
-
-  it("learns of an upgrade after it has lost its link, from calls that it refuses", async () => {
-    const { world, client, join, members: [a] } = await setUp("a", { maxProtocol: 8 });
-    const list = lists(client, "l"), b = await join("b", { maxProtocol: 9 });
-    await assertRefused(list.push("k", [1]), "upgradePending");
-    const { session } = clientInternalsOf(client, "test").running("test");
-    world.split(["a", "b"], ["client"]);
-    await a.leave();
-    await world.advance(60_000);
-    world.split();
-    session.context.cache.view = runtimeOf(b).view;
-    assertEquals(session.link, undefined);
-    await assertRefused(list.push("k", [1]), "upgradePending");
-    await world.advance(1_000);
-    assertEquals(await list.push("k", [1]), 1);
-  });
 });
 
 describe("the functions of members", () => {
@@ -166,27 +135,49 @@ describe("the functions of members", () => {
   });
 });
 
-describe("a client's result()", () => {
-  for (const maxProtocol of [6, 7]) {
-    it(`outlasts an outage that is longer than its timeout, at level ${maxProtocol}`, async () => {
-      const { world, client, members: [a] } = await setUp("a", { maxProtocol });
-      const tasks = queue(a, "q", { keepResultMs: 600_000 });
-      const result = client.queue("q").result(await tasks.add(1)).catch((error) => error);
-      world.split(["a"], ["client"]);
-      await world.advance(70_000);
-      world.split();
-      tasks.work(() => 7);
-      await world.advance(15_000);
-      assertEquals(await result, 7);
-    });
-  }
-
-  it("rejects at a protocol level that has adds but no results", async () => {
-    const { world, client } = await setUp("a", { maxProtocol: 2 });
+describe("a member", () => {
+  it("tells a client that sends the requests of an earlier release to upgrade", async () => {
+    const { world, client } = await setUp("a");
+    const { session } = clientInternalsOf(client, "test").running("test");
+    const requests = [
+      ...["store", "swap", "scan", "clear", "addTask"].map((type) => ({ type })),
+      { type: "storePolicy", store: "s", policy: {}, ifAbsent: true },
+      ...["stats", "get", "retry", "remove", "failed", "configure"]
+        .map((method) => ({ type: "queue", queue: "q", call: { method, policy: {} } })),
+    ];
     await Promise.all([
-      assertRefused(client.queue("q").result("id"), "upgradePending"),
+      ...requests.map((one) =>
+        assertRejects(() => session.request(one), TypeError, "upgrade @ck/cluster on the client")
+      ),
       world.advance(100),
     ]);
+    assertEquals(await client.store("s").get("k"), undefined);
+  });
+
+  it("serves no client, and so names no level, while its state is below the lowest", async () => {
+    const { world, client, members: [a] } = await setUp("a");
+    const runtime = runtimeOf(a), link = linkOf(client), { routing } = link;
+    const own = Object.getOwnPropertyDescriptor(runtime, "state");
+    const value = { ...runtime.state, level: 6 };
+    Object.defineProperty(runtime, "state", { value, configurable: true, writable: true });
+    const [refusal] = await Promise.all([link.probe(), world.advance(20)]);
+    if (own === undefined) delete runtime.state;
+    else Object.defineProperty(runtime, "state", own);
+    assertEquals([refusal, link.routing], ["noMajority", routing]);
+  });
+});
+
+describe("a client's result()", () => {
+  it("outlasts an outage that is longer than its timeout", async () => {
+    const { world, client, members: [a] } = await setUp("a");
+    const tasks = queue(a, "q", { keepResultMs: 600_000 });
+    const result = client.queue("q").result(await tasks.add(1)).catch((error) => error);
+    world.split(["a"], ["client"]);
+    await world.advance(70_000);
+    world.split();
+    tasks.work(() => 7);
+    await world.advance(15_000);
+    assertEquals(await result, 7);
   });
 });
 

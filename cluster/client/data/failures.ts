@@ -4,6 +4,7 @@
  * @module
  */
 import { rootMessageOf } from "../../member/routing/retry.ts";
+import { REFUSALS } from "../../member/relay/protocol.ts";
 import { ClusterError } from "../../coordination/errors.ts";
 import { listed } from "../../../kit/pure/words.ts";
 import { NotServedError } from "../../../transport/protocols/protocols.ts";
@@ -47,8 +48,8 @@ export function errorOf(
 export function permanentReasonOf(failures: readonly Failure[]): string | undefined {
   const reasons = failures.map(({ reason }) => reason);
   if (reasons.includes("otherSecret")) return "otherSecret";
-  const isPermanent = reasons.every((reason) =>
-    reason === "unknownKind" || reason === "upgradePending"
+  const isPermanent = failures.every(({ reason, why }) =>
+    reason === "unknownKind" || (reason === "upgradePending" && why !== REFUSALS.lowLevel)
   );
   return isPermanent ? reasons[0] ?? "unreachable" : undefined;
 }

@@ -10,6 +10,7 @@ import {
   type Roster,
   type Routing,
 } from "../../member/relay/protocol.ts";
+import { MIN_PROTOCOL } from "../../coordination/core/levels.ts";
 import { ClusterError } from "../../coordination/errors.ts";
 import type { Clock } from "../../../kit/clock.ts";
 import type { Cause } from "../../store/caller/failures.ts";
@@ -18,7 +19,7 @@ import { Connection } from "../../../transport/rpc/connection.ts";
 import type { Callback, Method } from "../../../transport/rpc/method.ts";
 import type { ConsumableConn } from "../../../transport/conn/consume.ts";
 import type { Conn } from "../../../transport/transport.ts";
-import type { SafeRequest, UnorderedRequest } from "../../member/relay/requests.ts";
+import type { SafeRequest } from "../../member/relay/requests.ts";
 
 const PING_INTERVAL_MS = 1_000;
 /** Counted in intervals, so that a pause of this process is not held against the member. */
@@ -35,6 +36,8 @@ export interface LinkOptions {
   readonly wallMs: (() => number) | undefined;
   /** After twice this long, a call that was given up is forgotten. */
   readonly timeoutMs: number;
+  /** The cluster that was last seen at a supported protocol level. All links of a client share it. */
+  readonly supported: { clusterId?: string };
   readonly onClose: () => void;
   /** Returns what each probe asks of the member's status. */
   readonly follow?: (link: Link) => Follow;
@@ -45,7 +48,7 @@ export interface LinkOptions {
 /** A stream to one member. It closes when the member stops responding, however long its calls take. */
 export class Link {
   readonly addr: string;
-  /** It changes with each bootstrap. It is empty for members of release 0.6.0 or earlier. */
+  /** It changes with each bootstrap. */
   clusterId: string = "";
   isRetired: boolean = false;
   /** Whether it is retired only because the client prefers another member. */
@@ -114,17 +117,27 @@ export class Link {
     this.#left.resolve();
   }
 
-  /** Resolves to the reason for which the member refuses calls, if it does. */
-  async probe(): Promise<keyof typeof REFUSALS | undefined> {
+  /**
+   * Resolves to the reason for which the member cannot serve calls, if there is one.
+   *
+   * @param asksLevel Requests the routing, which has the level. A closing member then waits for this
+   * stream to move, so a link that follows nothing asks only about a cluster that is new to the client.
+   */
+  async probe(asksLevel: boolean = false): Promise<keyof typeof REFUSALS | undefined> {
     const suspicions = this.#suspicions;
-    const follow = this.#options.follow?.(this);
+    const follow = asksLevel ? { version: 0 } : this.#options.follow?.(this);
     const response = await this.#call(REQUEST, {
       type: "ready",
       follow: follow && { ...follow, newestSession: this.roster?.newestSession ?? 0 },
     });
     if (response.type === "refused") return response.why;
     if (response.type === "result") {
-      this.clusterId = response.value;
+      const { supported } = this.#options, level = response.status?.routing?.level;
+      if (level === undefined && response.value !== supported.clusterId) {
+        return asksLevel ? "oldRelease" : await this.probe(true);
+      }
+      if (level !== undefined && level < MIN_PROTOCOL) return "lowLevel";
+      this.clusterId = supported.clusterId = response.value;
       this.routing = response.status?.routing ?? this.routing;
       this.roster = response.status?.roster ?? this.roster;
       this.isClosing = response.status?.isClosing === true;
@@ -153,7 +166,7 @@ export class Link {
    * @param isMovable Whether another member may execute it while this one still could.
    */
   request(
-    request: SafeRequest | UnorderedRequest,
+    request: SafeRequest,
     isMovable: boolean = false,
   ): Promise<ClientResponse> {
     return new Promise((resolve, reject) => {

@@ -6,7 +6,6 @@
  */
 import type { HostInternals } from "../../member/internals.ts";
 import { STORES, type Stores } from "../../store/caller/endpoint.ts";
-import { compatibleStore } from "../compat/handles.ts";
 import { clientStoreOf } from "../../store/store.ts";
 import type { ClusterClient } from "../client.ts";
 import type { ClientContext } from "../scope.ts";
@@ -46,7 +45,7 @@ export async function openData(
     ...openServices(caller),
     internals: host,
     store: <V>(name: string, options?: ClientStoreOptions) =>
-      Object.freeze(compatibleStore(caller, clientStoreOf<V>(name, options, host), name, options)),
+      Object.freeze(clientStoreOf<V>(name, options, host)),
     drain: () =>
       Promise.all([...[...drains].map((drain) => drain()), session.drain(() => requests.isBusy)]),
     close: () => caller.close(),

@@ -1,4 +1,3 @@
-import { hasFeature } from "../../coordination/core/features.ts";
 import type { ClusterError } from "../../coordination/errors.ts";
 import type { ClientOrder } from "../../member/relay/order.ts";
 import type { ClientRequest } from "../../member/relay/protocol.ts";
@@ -22,9 +21,9 @@ export class ClientPolicies {
   readonly stores: Declarations<DeclaredPolicy> = new Declarations({
     commit: (declaration, previous) => this.#commitStore(declaration, previous),
     merge: withEarlierLimits,
-    holdsCalls: () => hasFeature(this.#session.link?.routing ?? {}, "clientOperations"),
+    holdsCalls: () => true,
   });
-  readonly #session: Pick<Session, "request" | "link">;
+  readonly #session: Pick<Session, "request">;
   readonly #order: ClientOrder;
   readonly #kinds = new Map<{ readonly all: ReadonlyMap<string, Declaration> }, RequestOf>();
   /** The cluster that has committed each declaration. It is empty until one has. */
@@ -34,7 +33,7 @@ export class ClientPolicies {
   readonly #restored = new WeakMap<Link, Promise<unknown>>();
   readonly #complete = new WeakSet<Link>();
 
-  constructor(session: Pick<Session, "request" | "link">, order: ClientOrder) {
+  constructor(session: Pick<Session, "request">, order: ClientOrder) {
     this.#session = session;
     this.#order = order;
     this.#kinds.set(this.stores, (one, ifAbsent) => this.#storeRequest(one, ifAbsent));
@@ -72,14 +71,12 @@ export class ClientPolicies {
     const known = this.#restored.get(link);
     if (known !== undefined) return known;
     const isLost = (declaration: object) =>
-      link.clusterId !== "" &&
       (this.#clusterIds.get(declaration) || link.clusterId) !== link.clusterId;
     const lost = [...this.#kinds].flatMap(([{ all }, requestOf]) =>
       [...all.values()].filter(isLost).map((one) => [one as Declaration<never>, requestOf] as const)
     );
     // Leaders refuse a write that names the version of a policy which they lack.
-    const checksVersions = hasFeature(link.routing ?? {}, "reclaimedPolicies");
-    if (lost.every(([{ version }]) => checksVersions && version > 0)) this.#complete.add(link);
+    if (lost.every(([{ version }]) => version > 0)) this.#complete.add(link);
     const requests = lost.map(([one, requestOf]) =>
       this.#restoreOne(link, one, requestOf(one, true))
     );
@@ -102,12 +99,10 @@ export class ClientPolicies {
     this.#clusterIds.set(declaration, link.clusterId);
   }
 
-  /** Members of release 0.7.0 and earlier respond with an empty string, and so with version 0. */
   async #commit(declaration: object, request: Request, signal?: AbortSignal): Promise<number> {
     const { value } = await this.#session.request(request, {
       signal,
-      // Release 0.6.0 names no cluster, so any later one may be new.
-      served: ({ clusterId }) => this.#clusterIds.set(declaration, clusterId || "unknown"),
+      served: ({ clusterId }) => this.#clusterIds.set(declaration, clusterId),
     });
     return Number(value);
   }
@@ -125,10 +120,6 @@ export class ClientPolicies {
     if (followsLast) await previous;
     else last?.ended.abort();
     try {
-      const clusterId = this.#session.link?.clusterId ??
-        (await this.#session.request({ type: "ready" })).value;
-      // Such a member gets the policy with each call instead.
-      if (clusterId === "") throw new TypeError("Cannot declare a policy at release 0.6.0");
       return await this.#commit(declaration, request, ended.signal);
     } finally {
       if (this.#storeCommits.get(declaration)?.ended === ended) {

@@ -8,6 +8,7 @@ import { backoffMs } from "../../member/routing/retry.ts";
 import { detached } from "../../../kit/context.ts";
 import { shown } from "../../../kit/pure/words.ts";
 import { pauseAtMost, within } from "../../../kit/scheduling/clock_waits.ts";
+import { NotServedError } from "../../../transport/protocols/protocols.ts";
 import { staggerMs } from "../endpoints.ts";
 import type { Attempt } from "../scope.ts";
 import type { Dialer } from "./dialer.ts";
@@ -22,7 +23,7 @@ const RESTARTING: Failure = { reason: "unreachable", why: "it is starting or clo
 
 /** Options of {@link Reconnector}. */
 export interface ReconnectorOptions
-  extends Pick<LinkOptions, "clock" | "wallMs" | "timeoutMs" | "follow"> {
+  extends Pick<LinkOptions, "clock" | "wallMs" | "timeoutMs" | "follow" | "supported"> {
   readonly dial: Dialer;
   readonly random: () => number;
   readonly clusterName: string;
@@ -266,10 +267,9 @@ export class Reconnector {
         if (link !== winner && winner.isUsable()) this.retire(link);
         won.resolve();
       }, (error) => {
-        const failure = failureOf(error);
         // A restarting member looks like one of a release without clients.
-        const isRestarting = this.#hasConnected && failure.reason === "upgradePending";
-        this.failures.set(addr, isRestarting ? RESTARTING : failure);
+        const isRestarting = this.#hasConnected && error instanceof NotServedError;
+        this.failures.set(addr, isRestarting ? RESTARTING : failureOf(error));
       });
       attempts.push(attempt);
       await within(clock, staggerMs(timeoutMs), Promise.race([attempt, won.promise]));

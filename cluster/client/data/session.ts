@@ -1,8 +1,4 @@
-import type {
-  ClientSession,
-  RequestOptions,
-  UnorderedOptions,
-} from "../../member/client_service.ts";
+import type { ClientSession, RequestOptions } from "../../member/client_service.ts";
 import type {
   ClientRequest,
   ClientResponse,
@@ -27,7 +23,6 @@ import {
   repeatOf,
   REPEATS,
   type SafeRequest,
-  type UnorderedRequest,
 } from "../../member/relay/requests.ts";
 
 const DRAIN_TIMEOUT_MS = 2_000;
@@ -35,7 +30,9 @@ const DRAIN_INTERVAL_MS = 1;
 
 /** Options of {@link Session}. */
 export interface SessionOptions
-  extends Partial<Pick<ReconnectorOptions, "follow" | "onStatus" | "restore" | "staysConnected">> {
+  extends
+    Pick<ReconnectorOptions, "supported">,
+    Partial<Pick<ReconnectorOptions, "follow" | "onStatus" | "restore" | "staysConnected">> {
   /** Whether a call after a freeze first waits for a probe. Renewals of leases cannot afford that. */
   readonly detectsFreezes?: boolean;
   /** Whether all requests wait for `restore`. Otherwise only those that need policies do. */
@@ -119,13 +116,6 @@ export class Session<Request extends ServiceRequest = never> implements ClientSe
     return this.#send(request, REPEATS[lateCopy], options);
   }
 
-  requestUnordered(
-    request: UnorderedRequest<Request | ClientRequest>,
-    options: UnorderedOptions,
-  ): Promise<Served> {
-    return this.#send(request, options.repeat, options);
-  }
-
   async #send(
     request: ServiceRequest,
     repeat: Repeat,
@@ -182,8 +172,8 @@ export class Session<Request extends ServiceRequest = never> implements ClientSe
           });
         } catch (error) {
           if (scope.ended === "stopped") throw error;
-          // Only `restore` fails for these reasons, which no retry overcomes.
-          if (["upgradePending", "overloaded"].includes(Object(error).reason)) throw error;
+          // Only `restore` fails for this reason, which no retry overcomes.
+          if (Object(error).reason === "overloaded") throw error;
           if (scope.ended === undefined || !hasFailedHere) failures.set(addr, failureOf(error));
           if (scope.ended === "timeout") {
             // The member may have lost its majority while the request waited there.

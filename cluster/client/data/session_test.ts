@@ -1,5 +1,5 @@
 // @ts-nocheck: test code
-import { assert, assertEquals, assertRejects } from "@std/assert";
+import { assert, assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { describe, it } from "node:test";
 import { PING, REQUEST } from "../../member/relay/protocol.ts";
 import { Watchers } from "../../../kit/watch.ts";
@@ -15,7 +15,7 @@ import { ClientPolicies } from "./policies.ts";
 import { Session } from "./session.ts";
 
 /** A session whose endpoints lead to the scripted members in `routes`. A member's `seen` names the calls that it got. */
-function sessionAt(routes) {
+function sessionAt(routes, options) {
   const clock = new VirtualClock(), dials = [];
   const cache = { watchers: new Watchers(), received: { cluster: "c" }, view: { members: [] } };
   const settings = {
@@ -29,7 +29,10 @@ function sessionAt(routes) {
     const serve = (request, reply) => {
       if (member.refusal) return reply.resolve({ type: "refused", why: member.refusal });
       if (request.type === "ready") {
-        return reply.resolve({ type: "result", value: member.clusterId });
+        member.asked.push(request.follow?.version);
+        const hasRouting = request.follow?.version !== undefined && member.level !== undefined;
+        const status = hasRouting ? { routing: { level: member.level } } : undefined;
+        return reply.resolve({ type: "result", value: member.clusterId, status });
       }
       member.seen.push(request.name ?? request.call.method);
       const respond = () => reply.resolve(member.response ?? { type: "result", value: "" });
@@ -56,9 +59,11 @@ function sessionAt(routes) {
     wallMs: () => clock.now(),
     random: () => 0,
   }, {
+    supported: {},
     detectsFreezes: true,
     restore: (link) => policies.restore(link),
     staysConnected: () => policies.hasServices,
+    ...options,
   });
   const order = new ClientOrder("client"), policies = new ClientPolicies(session, order);
   return {
@@ -67,11 +72,12 @@ function sessionAt(routes) {
     session,
     policies: clientPoliciesOf({ components: new Components(), order, policies }),
     open: () => dials.filter(({ aborted }) => !aborted).length,
-    send: (name, options = {}, type = "store") =>
-      session.requestUnordered({ type, name }, options).then(
-        () => "done",
-        (error) => `${error.reason} ${error.outcome}`,
-      ),
+    send: (name, options = {}, type = "other") =>
+      session.requestDeclared({ type, name, request: {} }, options.lateCopy ?? "ordered", options)
+        .then(
+          () => "done",
+          (error) => `${error.reason} ${error.outcome}`,
+        ),
     [Symbol.dispose]() {
       cache.watchers.end();
       session.close();
@@ -80,7 +86,7 @@ function sessionAt(routes) {
   };
 }
 
-const member = (fields) => ({ seen: [], clusterId: "first", ...fields });
+const member = (fields) => ({ seen: [], asked: [], clusterId: "first", level: 9, ...fields });
 
 describe("a client's session", () => {
   it("races past a silent address, and closes its late stream", async () => {
@@ -137,6 +143,48 @@ describe("a client's session", () => {
     assertEquals(await old.send(1), "upgradePending not-done");
   });
 
+  it("waits for a low protocol level to rise, and names the remedy at a timeout", async () => {
+    const a = member({ level: 8 });
+    using world = sessionAt({ a });
+    const patient = world.send(1);
+    await world.clock.advance(5_000);
+    const error = await assertRejects(() =>
+      world.session.request({ type: "ready" }, { timeoutMs: 1 })
+    );
+    assertEquals([error.reason, error.outcome, a.seen], ["upgradePending", "not-done", []]);
+    assertMatch(error.message, /a:80: .* upgrade all members to 0\.9\.0, without 'maxProtocol'/);
+    a.level = 9;
+    await world.clock.advance(2_000);
+    assertEquals([await patient, a.seen], ["done", [1]]);
+  });
+
+  it("fails at once if the members are of a release that names no level", async () => {
+    using world = sessionAt({ a: member({ clusterId: "", level: undefined }) });
+    await assertRejects(() => world.session.request({ type: "ready" }), Error, "members to 0.9.0");
+  });
+
+  for (const follow of [undefined, () => ({ version: 0 })]) {
+    it(`leaves a member whose new cluster has a low level, ${follow ? "with" : "without"} routing`, async () => {
+      const a = member();
+      using world = sessionAt({ a }, { follow });
+      await world.send(0);
+      Object.assign(a, { clusterId: "second", level: 1 });
+      await world.clock.advance(1_000);
+      const held = world.send(1);
+      await world.clock.advance(3_000);
+      assertEquals(a.seen, [0]);
+      a.level = 9;
+      await world.clock.advance(2_000);
+      assertEquals([await held, a.seen], ["done", [0, 1]]);
+    });
+  }
+
+  it("does not ask for the level of a cluster that another session has checked", async () => {
+    const a = member();
+    using world = sessionAt({ a }, { supported: { clusterId: "first" } });
+    assertEquals([await world.send(0), a.asked], ["done", [undefined]]);
+  });
+
   it("prefers another member after a call's timeout", async () => {
     const a = member(), b = member();
     using world = sessionAt({ a, b });
@@ -149,18 +197,18 @@ describe("a client's session", () => {
   it("takes only repeatable calls away from a member without a majority, once there is another", async () => {
     const a = member({ held: [] }), b = member(), routes = { balancer: a };
     using world = sessionAt(routes);
-    const calls = ["read", "deduplicated", "atLeastOnce", undefined].map((repeat) =>
-      world.send(`${repeat}`, { repeat })
+    const calls = ["harmless", "forwarded", "ordered"].map((lateCopy) =>
+      world.send(lateCopy, { lateCopy })
     );
     await world.clock.advance(0);
     a.refusal = "noMajority";
     await world.clock.advance(3_000);
     routes.balancer = b;
     await world.clock.advance(2_000);
-    assertEquals([a.seen.length, b.seen], [4, ["read", "deduplicated"]]);
+    assertEquals([a.seen.length, b.seen], [3, ["harmless", "forwarded"]]);
     for (const respond of a.held) respond();
     await world.clock.advance(1_000);
-    assertEquals([await Promise.all(calls), world.open()], [Array(4).fill("done"), 1]);
+    assertEquals([await Promise.all(calls), world.open()], [Array(3).fill("done"), 1]);
   });
 
   for (const first of ["call", "timer"]) {
@@ -195,22 +243,22 @@ describe("a client's session", () => {
     using world = sessionAt({ a });
     world.policies.declare("q", { concurrency: 2 });
     await world.clock.advance(0);
-    for (const clusterId of ["first", "", "second"]) {
+    for (const clusterId of ["first", "second"]) {
       assertEquals(a.seen, ["configure"]);
       Object.assign(a, { clusterId, held: [] }).stream.close();
       await world.clock.advance(0);
     }
     assertEquals(a.seen.splice(0), ["configure", "configureIfAbsent"]);
-    for (const type of ["addTask", "worker", "store"]) world.send(type, {}, type);
+    for (const type of ["queue", "worker", "other"]) world.send(type, {}, type);
     await world.clock.advance(0);
     a.response = { type: "interrupted" };
     a.held[0]();
     await world.clock.advance(0);
-    assertEquals(a.seen.splice(0), ["store", "configureIfAbsent"]);
+    assertEquals(a.seen.splice(0), ["other", "configureIfAbsent"]);
     a.response = undefined;
     a.held.at(-1)();
     await world.clock.advance(0);
-    assertEquals(a.seen, ["addTask", "worker"]);
+    assertEquals(a.seen, ["queue", "worker"]);
   });
 
   it("fails only the queue whose policy the new cluster has no room for", async () => {
@@ -227,6 +275,6 @@ describe("a client's session", () => {
       "no room",
     );
     a.response = undefined;
-    assertEquals(await world.send(1, {}, "addTask"), "done");
+    assertEquals(await world.send(1, {}, "queue"), "done");
   });
 });

@@ -8,7 +8,7 @@ import type { ClientCaller } from "./caller.ts";
 const asValue = (served: unknown): Value => served as Value;
 
 /** JSON has no `Infinity`, so the largest number stands for it. */
-export function sendablePolicy({ evict, maxBytes, persist }: DeclaredPolicy): DeclaredPolicy {
+function sendablePolicy({ evict, maxBytes, persist }: DeclaredPolicy): DeclaredPolicy {
   return { evict, maxBytes: maxBytes === Infinity ? Number.MAX_VALUE : maxBytes, persist };
 }
 

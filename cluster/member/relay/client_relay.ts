@@ -1,5 +1,5 @@
-import { OlderStoreCalls } from "../compat/client_stores.ts";
 import { assertConsensus } from "../../coordination/coordination.ts";
+import { levelOf, MIN_PROTOCOL } from "../../coordination/core/levels.ts";
 import { ClusterError } from "../../coordination/errors.ts";
 import { isRequestOrder } from "../../../kit/pure/request_order.ts";
 import { StoppedError } from "../../../kit/stopped_error.ts";
@@ -17,6 +17,7 @@ import {
   PING,
   REQUEST,
   type ServiceRequest,
+  unknownRequest,
 } from "./protocol.ts";
 
 /** A stream on which no ping arrives for this long is closed. */
@@ -40,7 +41,6 @@ export class ClientRelay {
   readonly #context: ServiceContext;
   readonly #options: ClientRelayOptions;
   readonly #rpc: MemberRpc;
-  readonly #olderStores: OlderStoreCalls;
   readonly #operations = new WeakMap<Connection, OperationRelay>();
   readonly #lastHeardMs = new WeakMap<Connection, number>();
   readonly #handlers: ReadonlyMap<string, ClientHandlers[string]>;
@@ -50,7 +50,6 @@ export class ClientRelay {
     this.#options = options;
     this.#handlers = entriesOf(services, ({ serveClients }) => serveClients(context));
     this.followers = new Followers(context);
-    this.#olderStores = new OlderStoreCalls(context, context.host);
     this.#rpc = new MemberRpc({
       transport: protocols.transport(CLIENT_PROTOCOL),
       addr: "", // it never dials
@@ -106,7 +105,8 @@ export class ClientRelay {
       return { type: "refused", why: "closing" };
     }
     const { local, state } = this.#context;
-    if (!local.hasQuorum || state.partitions.length === 0) {
+    // A client of release 0.9.0 that saw a lower level would send requests that no member knows.
+    if (!local.hasQuorum || state.partitions.length === 0 || levelOf(state) < MIN_PROTOCOL) {
       return { type: "refused", why: "noMajority" };
     }
     const { order } = request;
@@ -132,13 +132,8 @@ export class ClientRelay {
         this.#context.monitor.raise("client timeouts", text);
         return DONE;
       }
-      case "store":
-      case "swap":
-      case "scan":
-      case "clear":
-        return await this.#olderStores.handle(request, stream);
       default:
-        throw new TypeError("Cannot serve the client's request as it is unknown: upgrade members");
+        throw unknownRequest();
     }
   }
 }

@@ -71,7 +71,7 @@ function addResponse(error: object, details: Details): void {
   details.http = { status, headers: isComplete ? listOf(relayedHeaders(res)) : undefined, body };
 }
 
-/** Rebuilds the error. Without readable details, as from an older member, it has name and message. */
+/** Rebuilds the error. Without readable details, it has name and message. */
 export function decodeError({ error: summary, details }: EncodedError): Error {
   let error: Error;
   try {

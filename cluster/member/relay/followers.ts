@@ -3,7 +3,6 @@
  *
  * @module
  */
-import { hasFeature } from "../../coordination/core/features.ts";
 import type { State } from "../../coordination/core/state.ts";
 import type { MemberContext } from "../../coordination/member_context.ts";
 import { levelOf } from "../../coordination/protocol.ts";
@@ -49,7 +48,7 @@ export class Followers {
     const hasOther = state.members.some(({ id, session, leaving }) =>
       id !== local.member && session !== undefined && !leaving
     );
-    if (!hasOther || !hasFeature(state, "clientOperations")) return;
+    if (!hasOther) return;
     this.#moveDeadlineMs ??= clock.now() + withinMs;
     for (const stream of this.#streams.keys()) stream.notify(CHANGED, null);
   }
@@ -68,7 +67,6 @@ export class Followers {
 
   #rosterAfter(known: number): Roster | undefined {
     const { state, local } = this.#context;
-    if (!hasFeature(state, "rosters")) return undefined;
     const serving = state.members.filter(({ session, leaving, quarantine }) =>
       session !== undefined && !leaving && !quarantine
     );

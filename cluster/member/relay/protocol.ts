@@ -4,10 +4,10 @@
  *
  * @module
  */
-import { levelFor } from "../../coordination/core/features.ts";
+import { MIN_PROTOCOL } from "../../coordination/core/levels.ts";
 import { NO_STATE } from "../../coordination/core/state.ts";
 import type { RequestOrder } from "../../../kit/pure/request_order.ts";
-import type { OlderRequest } from "../compat/client_requests.ts";
+import { RELEASE } from "../../../kit/release.ts";
 import type { Cause } from "../../store/caller/failures.ts";
 import type { DeclaredPolicy } from "../../store/caller/declarations.ts";
 import type { Operation, Result } from "../../store/core/operation.ts";
@@ -51,7 +51,7 @@ export interface Follow {
   readonly newestSession?: number;
 }
 
-/** The members that a client could use. It needs protocol level 9. */
+/** The members that a client could use. */
 export interface Roster {
   /** The name of the member that sent it. */
   readonly self: string;
@@ -73,7 +73,7 @@ export interface MemberStatus {
 /** A request other than an operation. The member executes it as its own call. Each service declares its own. */
 export interface ServiceRequest {
   readonly type: string;
-  /** A request that changes anything has one, unless its client is of release 0.7.0 or earlier. */
+  /** A request that changes anything has one. */
   readonly order?: RequestOrder | undefined;
 }
 
@@ -81,7 +81,7 @@ export interface ServiceRequest {
 export type ClientRequest = RequestBody & ServiceRequest;
 
 type RequestBody =
-  /** The result is the cluster's id. Up to release 0.6.0 it is empty, and `follow` is ignored. */
+  /** The result is the cluster's id. */
   | { readonly type: "ready"; readonly follow?: Follow | undefined }
   /** Responds with the declaration's version once it is committed. With `ifAbsent`, a later policy stays. */
   | {
@@ -94,13 +94,17 @@ type RequestBody =
     readonly declaredVersion?: number;
   }
   /** Reports a call's timeout to the member's health. */
-  | { readonly type: "timedOut"; readonly message: string }
-  | OlderRequest;
+  | { readonly type: "timedOut"; readonly message: string };
+
+/** The error for a request of another release. It is a `TypeError`, which no release of the client retries. */
+export function unknownRequest(): TypeError {
+  return new TypeError(
+    `Cannot serve the client's request as this member's release, ${RELEASE}, does not know it: upgrade @ck/cluster on the client, or on the members if they are older`,
+  );
+}
 
 export type ClientResponse =
   | { readonly type: "result"; readonly value: string; readonly status?: MemberStatus | undefined }
-  /** `swap` found this value. */
-  | { readonly type: "conflict"; readonly value: string }
   /** An object's owner has had a call with a higher order, so this one did not run. */
   | { readonly type: "late"; readonly value: "" }
   /** As `cluster/member/relay/errors.ts` encodes it. `outcome` is that of a `ClusterError`. */
@@ -116,14 +120,19 @@ export type ClientResponse =
   | { readonly type: "interrupted" };
 
 /** A response to a request that was executed. */
-export type Served = ClientResponse & { readonly type: "result" | "conflict" | "late" };
+export type Served = ClientResponse & { readonly type: "result" | "late" };
 
-/** Why a member refuses a request. */
+/** Why a member refuses a request, or a client refuses a member. */
 export const REFUSALS = {
   noSecret: "it belongs to a cluster without a secret",
   closing: "it is closing",
   noMajority: "it cannot reach a majority",
   noObjects: "it has not called objects()",
+  /** It may pass, since every cluster of release 0.9.0 begins at level 1. */
+  lowLevel:
+    "its cluster uses a protocol version that is too old for this client: upgrade all members to 0.9.0, without 'maxProtocol'",
+  oldRelease:
+    "its release is too old for this client: upgrade all members to 0.9.0, without 'maxProtocol'",
 } as const;
 
 export const REQUEST: Method<ClientRequest | ServiceRequest, ClientResponse> = jsonMethod(
@@ -134,7 +143,7 @@ export const REQUEST: Method<ClientRequest | ServiceRequest, ClientResponse> = j
 export const PING: Method<null, string> = jsonMethod("client.ping", "data");
 /** From a member to a client that follows it, which then asks for the status again. */
 export const CHANGED: Method<null, null> = jsonMethod("client.changed", "data");
-/** It needs protocol level 7. Operations and results have the encoding that members use. */
+/** Operations and results have the encoding that members use. */
 export const EXECUTE: Method<OperationRequest, Result> = {
   name: "client.execute",
   lane: "data",
@@ -149,7 +158,7 @@ export const EXECUTE: Method<OperationRequest, Result> = {
 };
 
 /** Both ends read all types. The member checks them against its peers when it writes. */
-export const READERS: Readers = { state: { ...NO_STATE, level: levelFor("extendedValues") } };
+export const READERS: Readers = { state: { ...NO_STATE, level: MIN_PROTOCOL } };
 /** Above the limits of stores and objects, which the member enforces. */
 export const MAX_LENGTH = 32 * 1024 * 1024;
 

@@ -13,8 +13,6 @@ import type { ServiceRequest } from "./protocol.ts";
 interface Rules {
   /** These change nothing but the subscriptions of their own stream, or a member's monitoring. */
   readonly harmless?: true | readonly string[];
-  /** These exist only for members below protocol level 7, which cannot check an order. */
-  readonly unordered?: true | readonly string[];
   /** A closing client does not wait for these. */
   readonly undrained?: true | readonly string[];
   /** Its receiver keeps no results, so it is never repeated. */
@@ -29,18 +27,8 @@ interface Rules {
 const RULES = {
   ready: { harmless: true, undrained: true },
   timedOut: { harmless: true },
-  store: { unordered: true },
-  swap: { unordered: true },
-  scan: { unordered: true },
-  clear: { unordered: true },
   lock: { isUndone: true },
-  addTask: { unordered: true, needsPolicies: true },
-  queue: {
-    harmless: ["isPaused", "result"],
-    unordered: ["stats", "get", "retry", "remove", "failed"],
-    undrained: ["result"],
-    needsPolicies: true,
-  },
+  queue: { harmless: ["isPaused", "result"], undrained: ["result"], needsPolicies: true },
   worker: { harmless: ["watch", "heartbeat", "heartbeats", "leave"], needsPolicies: true },
   channel: { harmless: ["count", "subscribe", "poll", "finish", "confirm"], isSentOnce: true },
   object: { isSentOnce: true },
@@ -51,9 +39,8 @@ type Table = typeof RULES;
 type Named<Name> = { readonly call: { readonly method: Name } } | {
   readonly request: { readonly kind: Name };
 };
-/** The requests to which a rule applies. */
-type Listed<Rule extends keyof Rules> = {
-  [Type in keyof Table]: Table[Type] extends Record<Rule, infer Names>
+type Harmless = {
+  [Type in keyof Table]: Table[Type] extends Record<"harmless", infer Names>
     ? { readonly type: Type } & (Names extends readonly (infer Name)[] ? Named<Name> : unknown)
     : never;
 }[keyof Table];
@@ -68,16 +55,11 @@ type Ordered =
   /** A service may number its batches itself, on members as on clients. Its long polls change nothing. */
   | { readonly request: NumberedBatch | { readonly kind: "wait" } };
 
-/** The requests for members below protocol level 7. */
-export type UnorderedRequest<Request = ClientRequest> = Request & Listed<"unordered">;
-
 /** The requests whose late copies change nothing. */
-export type SafeRequest<Request = ClientRequest> =
-  & Exclude<Request, Listed<"unordered">>
-  & (Listed<"harmless"> | Ordered);
+export type SafeRequest<Request = ClientRequest> = Request & (Harmless | Ordered);
 
 /** Why a request may be sent again after it may have been executed. `undefined`: it may not. */
-export type Repeat = "read" | "deduplicated" | "atLeastOnce" | undefined;
+export type Repeat = "read" | "deduplicated" | undefined;
 
 /**
  * What becomes of a copy that arrives after its client has given it up or sent it elsewhere.

@@ -12,6 +12,8 @@ const REASONS = {
   closing: "unreachable",
   noMajority: "noMajority",
   noObjects: "unknownKind",
+  lowLevel: "upgradePending",
+  oldRelease: "upgradePending",
 } as const;
 
 export function refusalOf(why: keyof typeof REFUSALS): ClusterError {

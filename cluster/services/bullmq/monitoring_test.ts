@@ -100,7 +100,7 @@ describe("the monitoring of BullMQ's queues", needs("env", "read", "sys"), () =>
     await Promise.all(queues.map((queue) => queue.close()));
   });
 
-  it("starts no service on a member without BullMQ, and merges the reports of 0.4.0", async () => {
+  it("starts no service on a member without BullMQ", async () => {
     const { world, members: [a] } = await clusterOf("a");
     const { bullmqQueues, ...old } = await inventoryAt(world, a);
     assert(!(await scrape([a])).includes("clusterkit_bullmq_jobs{"));

@@ -3,9 +3,7 @@
  *
  * @module
  */
-import { hasFeature } from "../../coordination/core/features.ts";
 import type { Endpoint } from "../../coordination/engine.ts";
-import { upgradePending } from "../../coordination/protocol.ts";
 import type { ResultHandler, Served } from "../../store/caller/call.ts";
 import { STORE_POLICIES } from "../../store/caller/declarations.ts";
 import { restoring } from "../../store/caller/failures.ts";
@@ -26,11 +24,8 @@ export const COLLECTION_CALLS: Endpoint<CollectionCalls> = {
 /** A query of a partition without data has no result, and nor has an add of no new item. */
 const resultOf = (served: Served): string => (served as Done).result ?? "";
 
-/** @throws {ClusterError} `upgradePending`, `restoring` */
-export function assertAvailable(
-  { data, state }: Pick<RequestContext, "state"> & { readonly data: { readonly level: number } },
-): void {
-  if (!hasFeature(data, "collections")) throw upgradePending(state, ACTION, "collections");
+/** @throws {ClusterError} `restoring` */
+export function assertAvailable({ state }: Pick<RequestContext, "state">): void {
   if (state.restore !== undefined) throw restoring(ACTION);
 }
 

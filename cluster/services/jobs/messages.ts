@@ -22,20 +22,20 @@ export interface SessionUpdate {
   readonly declarations?: readonly Declaration[] | undefined;
   readonly waits: readonly (readonly [id: number, name: string])[];
   readonly cancels: readonly number[];
-  /** Protocol level 2: asks for free locks to be granted in the response. */
-  readonly inline?: true | undefined;
+  /** Leaders of release 0.9.0 grant free locks in the response only with this. */
+  readonly inline: true;
 }
 
-/** With `inline`, a token for each of `waits` that is granted, and `null` for each that is queued. */
-export type UpdateResponse = true | "full" | readonly (number | null)[];
+/** A token for each of `waits` that is granted, and `null` for each that is queued. */
+export type UpdateResponse = "full" | readonly (number | null)[];
 
 /** Identifies a client's call for a lock. Its session is a random number, which no member's reaches. */
 export type LeasedTicket = Pick<LockGrant, "name" | "session" | "id">;
 
-/** Protocol level 5: a client's request, which any member passes on. Each may be repeated. */
+/** A client's request, which any member passes on. Each may be repeated. */
 export type LeaseRequest =
   & LeasedTicket
-  /** From protocol level 8, the member adds that of the client's request. */
+  /** The member adds that of the client's request. */
   & { readonly order?: RequestOrder | undefined }
   & (
     /** Takes or renews a ticket, and waits for its lock, at most for `waitMs`. */
@@ -67,22 +67,22 @@ export type LeaderRequest =
   | SessionUpdate
   | LeaseRequest
   | { readonly type: "claim"; readonly name: string } & Claim
-  /** Whether a session has a run, or may be given one. From protocol level 8, `name` limits that to one job. */
+  /** Whether a session has a run, or may be given one. `name` limits that to one job. */
   | { readonly type: "reliesOn"; readonly session: number; readonly name?: string }
-  /** Protocol level 2: `true` if the ticket waits for a holder; otherwise retry until it is granted. */
+  /** `true` if the ticket waits for a holder; otherwise retry until it is granted. */
   | { readonly type: "isBlocked"; readonly session: number; readonly id: number }
-  /** Protocol level 2: starts a run of a job now. */
+  /** Starts a run of a job now. */
   | { readonly type: "run"; readonly name: string; readonly by: string }
   | { readonly type: "stats"; readonly name: string };
 
 export type PartitionRequest = LeaderRequest & {
   readonly partition: number;
   readonly epoch: number;
-  /** Numbers each attempt of the sending member. Releases up to 0.7.0 neither send nor read it. */
+  /** Numbers each attempt of the sending member. */
   readonly attempt?: RequestOrder;
 };
 
-/** Protocol level 2: a new leader asks a session for the locks that it holds. */
+/** A new leader asks a session for the locks that it holds. */
 export interface HeldLocksRequest {
   readonly type: "heldLocks";
   readonly partition: number;
@@ -95,7 +95,7 @@ export interface HeldLocksRequest {
 export type JobsRequest =
   | PartitionRequest
   | HeldLocksRequest
-  /** `poll`, from protocol level 2, is an offer of a lock whose reply does not wait for the release. */
+  /** `poll` is an offer of a lock whose reply does not wait for the release. */
   | { readonly type: "offer" | "poll"; readonly partition: number; readonly grant: AnyGrant }
   | { readonly type: "clock" };
 

@@ -4,10 +4,8 @@
  *
  * @module
  */
-import { hasFeature } from "../../coordination/core/features.ts";
 import { MIN_CLIENT_SESSION } from "../../coordination/core/sessions/client_sessions.ts";
 import { CALL_TIMEOUT_MS } from "../../coordination/core/timing.ts";
-import { upgradePending } from "../../coordination/protocol.ts";
 import { assertName } from "./core/names.ts";
 import { MAX_LEASE_MS, MIN_LEASE_MS } from "./core/ticket_leases.ts";
 import { JOB_CALLS } from "./engine/endpoint.ts";
@@ -18,7 +16,7 @@ import type { StoreHost } from "../../store/caller/member.ts";
 
 const ACTION = "take a lock from a client";
 
-/** @throws {TypeError | RangeError | ClusterError} When the request is malformed; `upgradePending`, `noMajority`. */
+/** @throws {TypeError | RangeError | ClusterError} When the request is malformed; `noMajority`. */
 export async function relayLock(
   host: Pick<StoreHost, "running" | "partition">,
   request: LeaseRequest,
@@ -26,17 +24,10 @@ export async function relayLock(
   order?: RequestOrder,
 ): Promise<LeaseResponse> {
   const context = host.running(ACTION);
-  if (!hasFeature(context.state, "clientLocks")) {
-    throw upgradePending(context.state, ACTION, "clientLocks");
-  }
   assertRequest(request);
   assertInteger("timeoutMs", timeoutMs, 1, CALL_TIMEOUT_MS);
   const partition = host.partition(request.name);
-  // An earlier leader would not record it, and would never delete the records of others.
-  const ordered = {
-    ...request,
-    order: hasFeature(context.state, "requestOrder") ? order : undefined,
-  };
+  const ordered = { ...request, order };
   const response = await context.calls.run(
     ACTION,
     {},

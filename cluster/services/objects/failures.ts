@@ -26,7 +26,7 @@ export function labelOf({ kind, key }: { readonly kind: string; readonly key: st
   return `${kind} ${JSON.stringify(key)}`;
 }
 
-/** Gateways recognize the owner's error by this message, also that of an owner at protocol level 1. */
+/** Gateways recognize the owner's error by this message. */
 export function unknownMethodMessage(label: string, method: string): string {
   return `Cannot call '${method}' of the object ${label} as it has no such method`;
 }

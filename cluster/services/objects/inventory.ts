@@ -16,12 +16,11 @@ import { nameOf } from "../../coordination/core/state.ts";
 import { type LiveObjects, OBJECTS_SERVICE } from "./engine/queries.ts";
 import { objectKeyOf } from "./stored_format.ts";
 
-/** From protocol level 2. */
 const OBJECTS: Method<ObjectsQuery, readonly ObjectStatus[]> = jsonMethod(
   "object keys",
   "bulk",
 );
-/** From protocol level 7. The request names a kind whose stored alarms an operator has deleted. */
+/** The request names a kind whose stored alarms an operator has deleted. */
 const FORGET_ALARMS: Method<string, true> = jsonMethod("forget alarms", "bulk");
 
 /** An object that is in memory or has stored data. */

@@ -4,13 +4,13 @@ import { redeclare } from "../../member/handles/redeclarations.ts";
 import { copyData } from "../../member/handles/copy_data.ts";
 import { misuse } from "../../../kit/pure/options.ts";
 import { StoppedError } from "../../../kit/stopped_error.ts";
-import { inSpan, isTracing } from "../../../kit/tracing.ts";
+import { inSpan, isTracing, traceContext } from "../../../kit/tracing.ts";
 import { chains } from "./chain.ts";
 import { failureOf, labelOf, unavailable } from "./failures.ts";
 import { fetchFrom } from "./gateway/fetch.ts";
 import type { Gateway } from "./gateway/gateway.ts";
 import { openAt } from "./gateway/open.ts";
-import { PendingCall, type Target, traceFor } from "./gateway/pending.ts";
+import { PendingCall, type Target } from "./gateway/pending.ts";
 import { type Kind, kindOf } from "./kind.ts";
 import type { Handlers, Objects, ObjectsOptions, Remote, Self } from "./types.ts";
 import { assertName } from "./values.ts";
@@ -159,7 +159,7 @@ class Remotes implements ProxyHandler<{ readonly key: string }> {
           target,
           request,
           env,
-          traceFor(this.#gateway.readers),
+          traceContext(),
         ),
     );
   }

@@ -6,7 +6,6 @@
 import type { Declared } from "../../coordination/core/commands.ts";
 import type { QueuePolicy } from "../../coordination/core/state.ts";
 import type { ServiceRequest } from "../../member/relay/protocol.ts";
-import type { AddTask, OlderQueueCall } from "./compat/protocol.ts";
 import type { RelayRequest } from "./engine/worker_relay.ts";
 
 /** A call of a queue that a member executes. */
@@ -19,10 +18,10 @@ export type QueueCall =
     readonly key: string | undefined;
     readonly waitMs: number;
   }
+  /** Clients of release 0.9.0 send `configureUnordered` for a policy with `ordered: false`. */
   | { readonly method: "configure" | "configureUnordered"; readonly policy: QueuePolicy } & Declared
-  /** Keeps a later policy, or any without `declaredVersion`. Members know it if they respond to `ready` with an id. */
-  | { readonly method: "configureIfAbsent"; readonly policy: QueuePolicy } & Declared
-  | OlderQueueCall;
+  /** Keeps a later policy. */
+  | { readonly method: "configureIfAbsent"; readonly policy: QueuePolicy } & Declared;
 
 /** The result is JSON, or empty. */
 export interface QueueCallRequest extends ServiceRequest {
@@ -37,7 +36,7 @@ export interface WorkerRequest extends ServiceRequest {
 }
 
 /** All requests of a client. */
-export type QueueClientRequest = QueueCallRequest | WorkerRequest | AddTask;
+export type QueueClientRequest = QueueCallRequest | WorkerRequest;
 
 /** A command for one queue. */
 export type QueueRequest =
@@ -74,7 +73,7 @@ export interface EncodedFailedTask {
   /** Its data; see `cluster/store/values.ts`. */
   readonly text: string;
   readonly error: string;
-  /** The error's stack and causes. Members before 0.3.0 send neither this nor `failure`. */
+  /** The error's stack and causes. */
   readonly trace?: string;
   /** A `TaskFailure`, encoded like `text`. */
   readonly failure?: string;

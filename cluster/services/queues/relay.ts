@@ -3,17 +3,17 @@
  *
  * @module
  */
-import { hasPolicy, isQueuePolicy } from "../../coordination/core/reducer/queues.ts";
+import { isQueuePolicy } from "../../coordination/core/reducer/queues.ts";
 import { TASKS } from "../../store/core/keys.ts";
 import { NEEDS_BUDGET } from "../../store/core/procedure.ts";
 import { MAX_VALUE_LENGTH } from "../../store/values.ts";
 import { queueCountersOf } from "./caller/counters.ts";
 import { awaitOutcome, queueClientOf, servingContext } from "./caller/queue_calls.ts";
-import { callOlderQueue } from "./compat/relay.ts";
 import { assertRange } from "../../../kit/pure/arguments.ts";
 import type { StoreHost } from "../../store/caller/member.ts";
 import { declaredBy } from "../../member/relay/declared.ts";
 import { MAX_ID_LENGTH, OTHER, type Subject } from "../../member/relay/operation_checks.ts";
+import { unknownRequest } from "../../member/relay/protocol.ts";
 import type { Operation } from "../../store/core/operation.ts";
 import { QUEUES } from "./caller/endpoint.ts";
 import { decodeCommand } from "./core/commands.ts";
@@ -56,26 +56,12 @@ export async function callQueue(
     case "configureUnordered": {
       const action = "set the policy of a queue";
       if (!isQueuePolicy(call.policy)) throw new TypeError(`Cannot ${action} as it is malformed`);
-      const context = servingContext(host, action, "queuePolicies");
-      const queues = context.connect(QUEUES);
-      const ifAbsent = call.method === "configureIfAbsent";
-      const declared = declaredBy(context.state, call.declaredVersion, ifAbsent);
-      let { policy } = call;
-      if (ifAbsent && declared.declaredVersion === undefined) {
-        // An empty change makes this member's state current, and waits for the leaders to have it.
-        await queues.configure(action, { name: queue }, {});
-        const kept = context.state.queues?.find(({ name }) => name === queue);
-        if (kept !== undefined && !hasPolicy(kept, {})) {
-          if (kept.declaredVersion === undefined) return;
-          // This client cannot restore the policy, so a commit without a version keeps it from being reclaimed.
-          policy = kept.policy;
-        }
-      }
-      const change = { name: queue, ...declared, policy, order };
-      return await queues.configure(action, change, {});
+      const declared = declaredBy(call.declaredVersion, call.method === "configureIfAbsent");
+      const change = { name: queue, ...declared, policy: call.policy, order };
+      return await servingContext(host, action).connect(QUEUES).configure(action, change, {});
     }
     default:
-      return await callOlderQueue(host, queue, call);
+      throw unknownRequest();
   }
 }
 

@@ -4,8 +4,6 @@ import { namespaceOf, QUEUE_NAMESPACES, TASK_STATES } from "../../store/core/key
 import { QUEUES } from "./caller/endpoint.ts";
 import { QueueEndpoint } from "./caller/local_endpoint.ts";
 import { COUNTERS_SERVICE } from "./caller/method.ts";
-import type { AddTask } from "./compat/protocol.ts";
-import { addTask } from "./compat/relay.ts";
 import { LAST_TOKEN, parseKey, placementOf, withoutClaim } from "./core/records.ts";
 import { serveQueues } from "./engine/leader.ts";
 import { WorkerRelay } from "./engine/worker_relay.ts";
@@ -33,7 +31,6 @@ export const queues: Service<QueueClientRequest["type"]> = {
     const { host } = context;
     let workers: WorkerRelay | undefined;
     return {
-      addTask: ({ queue, args }: AddTask) => addTask(host, queue, args).then(() => ""),
       queue: async (request: QueueCallRequest) =>
         JSON.stringify(await callQueue(host, request)) ?? "",
       worker({ request, order }: WorkerRequest) {
@@ -58,7 +55,7 @@ export const queues: Service<QueueClientRequest["type"]> = {
     components.find(COUNTERS_SERVICE)?.expire(clock.now(), ({ workers }) => workers > 0);
   },
   commands: {
-    tasks: { run: executeOnQueue, feature: "groupPrefixes" },
+    tasks: { run: executeOnQueue },
     failedTasks: { run: executeOnQueue },
     failedTask: { run: executeOnQueue },
     retryTask: { run: executeOnQueue },

@@ -60,8 +60,6 @@ export const AWAIT_PENDING_WRITES: unique symbol = Symbol.for("@ck/cluster await
 export const IF_EXISTS: unique symbol = Symbol.for("@ck/cluster ifExists");
 /** An internal option of a leader-only `increment`: a rate limiter's limit. The leader may then count in memory. */
 export const HIT_LIMIT: unique symbol = Symbol.for("@ck/cluster hitLimit");
-/** An internal option of a client's store: below protocol level 7, its writes are repeated at another member. */
-export const FOR_ADAPTER: unique symbol = Symbol.for("@ck/cluster forAdapter");
 
 /** Logs a message once for each member. Of messages with the same `key`, only the first is logged. */
 export function warnOnce(

@@ -5,7 +5,6 @@ import {
   mayReconnect,
 } from "../../../cluster/member/handles/client_internals.ts";
 import type { Topology } from "../../../cluster/client/topology.ts";
-import { hasFeature } from "../../../cluster/coordination/core/features.ts";
 import { SimProcess } from "../../../cluster/coordination/memory/process.ts";
 import { SILENT } from "../../../kit/logger.ts";
 import type { Prng } from "../../../kit/pure/prng.ts";
@@ -38,11 +37,6 @@ export class SimClient {
     this.sim = new SimProcess(world.time, 1 - this.random() * 0.09);
     this.defer = (act) => world.time.defer(() => this.sim.run(act));
     this.connected = this.#connect(timeoutMs);
-  }
-
-  /** Whether its cluster's protocol level gives it a member's guarantees. */
-  get hasCallOrder(): boolean {
-    return hasFeature(this.#caller!.data, "clientOperations");
   }
 
   /** The members to which it has a connection. */

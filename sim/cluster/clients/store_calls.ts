@@ -24,7 +24,7 @@ export class ClientStoreCalls implements Workload {
     this.#losses = new Losses(clients.world.living);
     client.run(async (cluster) => {
       for (let serial = 0; !this.#faultsEnded; serial++) {
-        if (client.hasCallOrder) await this.#runSeries(cluster, serial);
+        await this.#runSeries(cluster, serial);
         await sleep(client, 2_000 * client.random());
       }
     });
@@ -46,7 +46,6 @@ export class ClientStoreCalls implements Workload {
   async finish(): Promise<string | undefined> {
     const client = this.#clients.start(30_000);
     const cluster = await client.connected;
-    if (!client.hasCallOrder) return undefined;
     return this.#clients.world.chance(0.3)
       ? await this.#checkSaves(cluster)
       : await this.#checkFailover(client, cluster);
@@ -58,7 +57,7 @@ export class ClientStoreCalls implements Workload {
     const key = keyIn(series.partition, `${serial}/`);
     const expect = (holds: boolean, violation: string) => {
       world.count("operations");
-      if (series.isLost || !client.hasCallOrder) return;
+      if (series.isLost) return;
       world.count("checked");
       if (!holds) world.fail(`call order of ${client.name} on ${key}: ${violation}`);
     };

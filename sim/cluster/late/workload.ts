@@ -1,6 +1,5 @@
 import type { ClusterClient } from "../../../cluster/client/client.ts";
 import type { State } from "../../../cluster/coordination/core/state.ts";
-import { hasFeature } from "../../../cluster/coordination/core/features.ts";
 import type { Held } from "../../../cluster/coordination/leaderships.ts";
 import { exclusive } from "../../../cluster/services/jobs/mod.ts";
 import { objects } from "../../../cluster/services/objects/mod.ts";
@@ -129,8 +128,8 @@ export class LateWorkload implements Workload {
 
   async #try(kind: string, sim: SimClient, client: ClusterClient): Promise<void> {
     const world = this.#world, breaks = this.#breaks, isHealthy = this.#faultsEnded;
-    const members = [...world.living.values()].filter(({ closing, cluster, state }) =>
-      !closing && cluster.health.ready && hasFeature(state ?? {}, "requestOrder")
+    const members = [...world.living.values()].filter(({ closing, cluster }) =>
+      !closing && cluster.health.ready
     );
     const name = `trial${++this.#trials}x`;
     // A member that leads the partition itself sends nothing to it.

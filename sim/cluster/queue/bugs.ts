@@ -63,8 +63,8 @@ export const controlBugs: readonly ClusterBug[] = [
   ]),
   bug("failure-details-dropped", "A failed task keeps only the summary of its error.", [
     CORE,
-    "keepsDetails && fits",
-    "false",
+    "fits ? details : undefined",
+    "undefined",
   ]),
   bug("failed-tasks-never-expire", "A leader sets no timer for the retention of failed tasks.", [
     "cluster/services/queues/engine/leader.ts",

@@ -1,4 +1,3 @@
-import { hasFeature } from "../../../cluster/coordination/core/features.ts";
 import type { State } from "../../../cluster/coordination/core/state.ts";
 import type { Prng } from "../../../kit/pure/prng.ts";
 import { repairClocks } from "../clocks.ts";
@@ -84,7 +83,6 @@ export class ControlsWorkload implements Workload {
       gapMs: this.#faultsEnded ? 0 : random() * 4_000,
       fail: (what) => world.fail(what),
     });
-    if (!hasFeature(trial.context.data, "queuePolicies")) return;
     this.#trials.add(trial);
     this.checkInvariants();
     world.log(`  ${process.name} tries ${trial.name} in partition ${trial.partition}`);

@@ -3,7 +3,6 @@
  *
  * @module
  */
-import { hasFeature } from "../../../cluster/coordination/core/features.ts";
 import { MIN_CLIENT_SESSION } from "../../../cluster/coordination/core/sessions/client_sessions.ts";
 import { ClusterError } from "../../../cluster/coordination/errors.ts";
 import { addBatchesOf } from "../../../cluster/services/queues/caller/add_batches.ts";
@@ -94,7 +93,6 @@ export const TRIALS: Readonly<Record<string, (trial: Trial) => Promise<void>>> =
   },
 
   async unordered(trial) {
-    if (!hasFeature(trial.context.data, "unorderedQueues")) return;
     await trial.configure({ perKey: { concurrency: 2, ordered: false } });
     await trial.queue.add("later", { key: trial.key(), delayMs: 365 * 86_400_000 });
     for (const priority of [1, 3, 2]) {
@@ -107,7 +105,6 @@ export const TRIALS: Readonly<Record<string, (trial: Trial) => Promise<void>>> =
 
   async suspects(trial) {
     const { context, partition, name: queue } = trial, session = MIN_CLIENT_SESSION;
-    if (!hasFeature(context.data, "suspectTasks")) return;
     await trial.queue.add("task", { id: trial.key(), attempts: 2, backoffMs: 0 });
     // A client's claim without a lease is abandoned from the start.
     await trial.claim("ordinary", session);

@@ -26,15 +26,10 @@ export const scenario: Scenario = {
       "A member that has crashed keeps its claims for stalledAfterMs.",
       [RECOVERY, '? "exited" : "silent"', '? "silent" : "silent"'],
     ),
-    bug(
-      "blocked-worker-aborts",
-      "A member that was blocked aborts its tasks without trying to confirm them.",
-      [LEASES, 'cover > 0 || lease.survives === "nothing"', "cover > 0 || !this.#isClient"],
-    ),
-    bug("outage-aborts-tasks", "A member that runs aborts its tasks when its lease expires.", [
+    bug("outage-aborts-tasks", "A member aborts its tasks when its lease expires.", [
       LEASES,
-      'if (lease.survives === "outages") return',
-      "if (this.#isClient) return",
+      "return cover > 0 ? cover",
+      "return cover > 0 || !this.#isClient ? cover",
     ]),
     bug("suspects-run-together", "A worker claims suspects like other tasks.", [
       "cluster/services/queues/core/task.ts",

@@ -75,7 +75,7 @@ export class StoreCallers implements Workload {
     const operate = async (caller: Caller, key: string) => {
       const [draw, text] = [random(), `<${++this.#texts}>`];
       if (draw >= 0.4) return await this.#change(caller, key, text, draw, random);
-      if (draw < 0.1 && client.hasCallOrder) return await this.#getBehindWrite(caller, key, text);
+      if (draw < 0.1) return await this.#getBehindWrite(caller, key, text);
       const invocation = this.#history.invoke("leaseRead", key);
       invocation.ok(await storeOn(caller).get(key, draw < 0.2 ? { from: "leader" } : {}) ?? null);
       this.#count(key);

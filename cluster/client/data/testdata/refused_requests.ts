@@ -10,7 +10,9 @@ import type { BullmqClientRequest } from "../../../services/bullmq/protocol.ts";
 import type { Link } from "../link.ts";
 import type { Session } from "../session.ts";
 
-declare const session: Session<BullmqClientRequest | ChannelClientRequest | ObjectRequest | QueueClientRequest>;
+declare const session: Session<
+  BullmqClientRequest | ChannelClientRequest | ObjectRequest | QueueClientRequest
+>;
 declare const link: Link;
 const order = ["client", 1] as const;
 
@@ -50,8 +52,6 @@ session.request({
 });
 // @ts-expect-error: no caller says why a request may be repeated
 session.request({ ...changes.call, order }, { repeat: "read" });
-// @ts-expect-error: only the requests for members below level 7 go without an order
-session.requestUnordered(changes.pause, { repeat: "deduplicated" });
 
 declare const client: ServiceClient<never>;
 declare const endpoint: Endpoint<{ add(by: number): number }>;
@@ -70,5 +70,8 @@ handlersOf(table, { add: () => "1" });
 calls.add({});
 // @ts-expect-error: a method is missing
 client.provide(endpoint, {});
-// @ts-expect-error: a handler is misspelt
-export const service: Service<"add"> = { endpoints: [], serveClients: () => ({ ad: () => Promise.resolve("") }) };
+export const service: Service<"add"> = {
+  endpoints: [],
+  // @ts-expect-error: a handler is misspelt
+  serveClients: () => ({ ad: () => Promise.resolve("") }),
+};

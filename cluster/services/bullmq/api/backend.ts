@@ -68,7 +68,7 @@ export class Backend extends BackendAttempts implements IQueueBackend {
     return outcomes;
   }
 
-  /** For `copyFromRedis`. @throws {TypeError} When the leader is of release 0.6.0 or earlier. */
+  /** For `copyFromRedis`. */
   async *copiedJobs(state: JobState): AsyncGenerator<readonly CopiedJob[]> {
     let page: CopiedPage | undefined;
     do {
@@ -117,18 +117,18 @@ export class Backend extends BackendAttempts implements IQueueBackend {
       tz,
       data: data === "{}" ? undefined : data,
       opts: opts === "{}" ? undefined : opts,
-    }, iterationOf(nextMillis, data, jobOpts));
+    }, iterationOf(nextMillis, jobOpts));
     return checked(result, { command: "addJobScheduler" }) as [string, number];
   }
 
   updateJobSchedulerNextMillis(
     id: string,
     nextMillis: number,
-    data: string,
+    _data: string,
     jobOpts: JobsOptions,
     producerId: string = "",
   ): Promise<string | null> {
-    return this.call("continueScheduler", id, producerId, iterationOf(nextMillis, data, jobOpts));
+    return this.call("continueScheduler", id, producerId, iterationOf(nextMillis, jobOpts));
   }
 
   async removeJobScheduler(id: string): Promise<number> {
@@ -308,10 +308,10 @@ function chunksOf<T extends { readonly body: string }>(jobs: readonly T[]): T[][
 }
 
 /** An interval's first iteration has no `nextMillis`, and so no numeric `delay`. */
-function iterationOf(nextMillis: number | undefined, data: string, opts: JobsOptions): Iteration {
+function iterationOf(nextMillis: number | undefined, opts: JobsOptions): Iteration {
   const { repeat } = opts as { readonly repeat?: { readonly offset?: number | null } };
   const stored = { ...opts, repeat: { ...repeat, offset: repeat?.offset ?? undefined } };
-  return { dueMs: numberOf(nextMillis) ?? 0, nowMs: Date.now(), data, opts: stored };
+  return { dueMs: numberOf(nextMillis) ?? 0, nowMs: Date.now(), data: "", opts: stored };
 }
 
 function rowsOf(keepLogs: number | undefined): number {

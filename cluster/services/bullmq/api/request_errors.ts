@@ -26,9 +26,8 @@ export function mayHaveRun(error: unknown): boolean {
   return name !== "TypeError" && outcome !== "not-done";
 }
 
-/** Whether only an operator can end a failure. A client also reports a restarting member as an old one. */
+/** Whether only an operator can end a failure. */
 export function isMistake(error: unknown): boolean {
-  const { name, reason, message } = error as Failed;
-  return name === "TypeError" || reason === "otherSecret" || reason === "noAgreement" ||
-    (reason === "upgradePending" && !message.startsWith("Cannot finish the call"));
+  const { name, reason } = error as Failed;
+  return name === "TypeError" || reason === "otherSecret" || reason === "noAgreement";
 }

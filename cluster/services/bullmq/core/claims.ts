@@ -20,7 +20,6 @@ export interface Claim {
   /** The worker's limiter, which the queue's own overrides. */
   readonly max?: number | undefined;
   readonly durationMs?: number | undefined;
-  /** Release 0.5.0 sends none, and ignores it. */
   readonly retention?: Retentions | undefined;
 }
 
@@ -39,7 +38,7 @@ export interface Claimed {
 type Limiter = readonly [count: number, untilMs: number];
 
 export function claim(queue: Queue, request: Claim): Claimed {
-  const { token, nowMs, name, retention } = request;
+  const { token, nowMs, name, retention = {} } = request;
   const hasDeleted = retainOnFull(queue, retention, nowMs);
   promoteDue(queue, nowMs);
   const max = Number(queue.meta.max) || request.max;

@@ -27,7 +27,7 @@ const MAX_DUE_SCHEDULERS = 100;
  */
 export function retainOnFull(
   queue: Queue,
-  workers: Retentions | undefined,
+  workers: Retentions,
   nowMs: number,
 ): boolean {
   const { index, transaction: { now } } = queue;
@@ -56,11 +56,10 @@ export function pace(
  * The id of the job that a worker gets from a queue that has some, or else how many ms it waits.
  *
  * @param nowMs On the worker's wall clock.
- * @param workers Absent for a worker of release 0.5.0. It may remove its jobs, so it gets them all.
  */
 export function nextJobOf(
   queue: Queue,
-  workers: Retentions | undefined,
+  workers: Retentions,
   nowMs: number,
 ): string | number {
   const { index, name, transaction: { now: { memory, lockMs } } } = queue;
@@ -72,7 +71,7 @@ export function nextJobOf(
   const intervalMs = isExhausted(memory) ? EXHAUSTED_PACE_MS : HOLD_MS;
   const waitMs = (index.pacedSinceMs ?? -Infinity) + intervalMs - lockMs;
   if (waitMs > 0) return Math.min(Math.ceil(waitMs), HOLD_MS);
-  const next = isHeldBack && workers !== undefined
+  const next = isHeldBack
     ? nextFreeingJobOf(queue, workers)
     : (queue.list("waiting").first ?? queue.list("prioritized").first)!.id;
   if (typeof next === "string" && index.pacedSinceMs !== undefined) index.pacedSinceMs = lockMs;

@@ -30,7 +30,7 @@ export function retentionOfJob(
   queue: Queue,
   id: string,
   state: FinishedState,
-  workers: Retentions | undefined,
+  workers: Retentions,
 ): Retention {
   const body = queue.read(KIND.body, id)!;
   queue.transaction.spend(body.length);
@@ -41,7 +41,7 @@ export function retentionOfJob(
   } catch {
     // A body is opaque to all other commands, so this one accepts any too.
   }
-  return retentionOf(own, workers?.[state]);
+  return retentionOf(own, workers[state]);
 }
 
 /** Whether a retention ever deletes a job. */

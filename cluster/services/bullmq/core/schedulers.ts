@@ -39,7 +39,7 @@ export interface Iteration {
   /** When a pattern's job is due. */
   readonly dueMs: number;
   readonly nowMs: number;
-  /** Only leaders of release 0.5.0 read it. */
+  /** No leader reads it, but those of release 0.9.0 require it. */
   readonly data: string;
   readonly opts: { readonly priority?: number; readonly lifo?: boolean };
 }

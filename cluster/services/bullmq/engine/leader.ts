@@ -147,7 +147,6 @@ export class BullmqLeader implements Hosted {
     };
   }
 
-  /** The leader counts this, so that a sender of release 0.5.0 also comes to an end. */
   #takeSingleStep(sender: string): boolean {
     const left = this.#singleSteps.size === 0 ? undefined : this.#singleSteps.get(sender);
     if (left === undefined) return false;

@@ -5,7 +5,7 @@ import type { Replicas } from "../../../store/server/replicas.ts";
 import type { Pressure } from "../../../store/wire/methods.ts";
 import type { Memory } from "../core/memory.ts";
 
-/** Combines the reports of the members with a replica. That of release 0.5.0 counts all queues as one, and has no share. */
+/** Combines the reports of the members with a replica. One that had no BullMQ data yet names no queues, and has no share. */
 export function memoryOf({ maxBytes, usage }: Replicas, reports: readonly Pressure[]): Memory {
   const fullReports = reports.filter(({ full }) => full.includes(ALL_DATA));
   const isLargeOn = (queue: string, { large, bullmq }: Pressure) =>

@@ -3,9 +3,7 @@
  *
  * @module
  */
-import { hasFeature } from "../../../coordination/core/features.ts";
 import { ClusterError } from "../../../coordination/errors.ts";
-import { upgradePending } from "../../../coordination/protocol.ts";
 import { count, flag, record, text } from "../../../../kit/pure/shapes.ts";
 import { within } from "../../../../kit/scheduling/clock_waits.ts";
 import { StoppedError } from "../../../../kit/stopped_error.ts";
@@ -41,9 +39,8 @@ export async function sendRequest(
   request: BullmqRequest,
   isRelayed: boolean,
 ): Promise<string> {
-  const { state, data, requests } = context;
+  const { state, requests } = context;
   if (requests.isClosed) throw new StoppedError(ACTION);
-  if (!hasFeature(data, "bullmq")) throw upgradePending(state, ACTION, "bullmq");
   if (state.restore !== undefined) throw restoring(ACTION);
   const isKnown = request?.kind === "batch" ? IS_BATCH(request) : IS_WAIT(request);
   if (!isKnown || !count(partition) || partition >= state.partitions.length) {

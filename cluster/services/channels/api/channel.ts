@@ -11,9 +11,7 @@ import { isClient } from "../../../member/handles/is_client.ts";
 import { type HostInternals, internalsOf } from "../../../member/internals.ts";
 import { redeclare } from "../../../member/handles/redeclarations.ts";
 import { replacementOf } from "../../../member/handles/replacement.ts";
-import { hasFeature } from "../../../coordination/core/features.ts";
 import { NO_STATE } from "../../../coordination/core/state.ts";
-import { upgradePending } from "../../../coordination/protocol.ts";
 import type { CallOptions } from "../../../../kit/calls.ts";
 import { assertOptions } from "../../../../kit/pure/arguments.ts";
 import { encodeStored } from "../../../store/values.ts";
@@ -132,9 +130,9 @@ function encodeMessage(name: string, message: unknown, context: Caller): string 
 
 function readyMember(internals: HostInternals, action: string): Caller {
   const context = internals.running(action);
-  const { state } = context;
-  if (state === NO_STATE) throw new Error(`Cannot ${action} as the member must be started first`);
-  if (!hasFeature(state, "channels")) throw upgradePending(state, action, "channels");
+  if (context.state === NO_STATE) {
+    throw new Error(`Cannot ${action} as the member must be started first`);
+  }
   return context;
 }
 

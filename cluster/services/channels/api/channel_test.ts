@@ -356,24 +356,6 @@ describe("a channel's calls", () => {
     },
   );
 
-  it("fail at protocol level 1, and work once the old member has left", async () => {
-    const { world, members: [old], join } = await clusterOf("o", { maxProtocol: 1 });
-    const [a, b] = [await join("a", { maxProtocol: 2 }), await join("b", { maxProtocol: 2 })];
-    const { rpc } = runtimeOf(a);
-    const [lanes, connect] = [[], rpc.connect.bind(rpc)];
-    rpc.connect = (addr, lane) => lanes.push(lane) && connect(addr, lane);
-    await assertRefused(news(a).publish(1), "upgradePending", "on o");
-    await assertRefused(listen(b), "upgradePending");
-    await world.advance(10_000);
-    assert(!lanes.includes("channels"));
-    await old.leave();
-    await world.advance(10_000);
-    const { heard } = await listen(b);
-    await news(a).publish(2);
-    await world.advance(100);
-    assertEquals(heard, [2]);
-  });
-
   it("refuse bad arguments and too much data, and send nothing then", async () => {
     const world = memory();
     await using a = await Cluster.join({ coordination: world });

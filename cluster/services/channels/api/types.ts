@@ -27,7 +27,7 @@ export interface Channel<T> {
    * @param message JSON data, `Uint8Array`, `Buffer`, `Date`, `Map`, `Set` or `bigint`: at most 4 MiB as JSON.
    * A class instance arrives as the result of its `toJSON()`, or else as a plain object.
    * @throws {TypeError} When the message contains any other type, such as a promise or `NaN`.
-   * @throws {ClusterError} `tooLarge`, `upgradePending`; `overloaded` beyond 16 MiB in one turn of the event loop.
+   * @throws {ClusterError} `tooLarge`; `overloaded` beyond 16 MiB in one turn of the event loop.
    * @throws {Error} Before the member has started; `StoppedError` from `close()` on.
    */
   publish(message: T, options?: CallOptions): Promise<void>;
@@ -39,7 +39,7 @@ export interface Channel<T> {
    * Objects and arrays arrive frozen. If the listener returns a promise, the next message waits for
    * it, and may be overtaken by those of other subscriptions. Its errors are logged.
    *
-   * @throws {ClusterError} `upgradePending`; `overloaded` beyond 100,000 subscriptions on this member.
+   * @throws {ClusterError} `overloaded` beyond 100,000 subscriptions on this member.
    * @throws {Error} Before the member has started; `StoppedError` from `close()` on.
    */
   subscribe(listener: (message: T) => unknown, options?: SubscribeOptions): Promise<Subscription>;

@@ -94,13 +94,6 @@ describe("a client's channel", { ...needs("net", "env", "sys"), timeout: 120_000
     assertEquals([task.state, task.attempts, task.data], ["failed", 1, new Date(7)]);
     assertEquals([await count(1), await tasks.get("other")], [["active"], undefined]);
   });
-
-  it("is refused below protocol level 5", async () => {
-    await using a = await join({ maxProtocol: 4 });
-    await using client = await clientAt(a);
-    await assertRefused(client.channel("news").publish(1), "upgradePending");
-    await assertRefused(client.channel("news").subscribe(() => {}), "upgradePending");
-  });
 });
 
 describe("a member's relay of channels", () => {

@@ -5,10 +5,10 @@ import { OVERHEAD_BYTES } from "./limits.ts";
 export interface Message {
   readonly channel: string;
   readonly text: string;
-  /** From protocol level 7, these name the member that sent it, and its place among that member's messages. */
+  /** These name the member that sent it, and its place among that member's messages. */
   origin?: number;
   sequence?: number;
-  /** From protocol level 8, that of the client's request that published it. */
+  /** The order of the client's request that published it. */
   order?: RequestOrder | undefined;
   /** The sender of that order, which takes its place once the message has been admitted. */
   client?: string;

@@ -1,4 +1,3 @@
-import { hasFeature } from "../../../coordination/core/features.ts";
 import { ClusterError } from "../../../coordination/errors.ts";
 import { StoppedError } from "../../../../kit/stopped_error.ts";
 import { until } from "../../../../kit/scheduling/until_condition.ts";
@@ -151,14 +150,10 @@ export class Broker {
     const turn = this.#turn;
     if (turn === undefined) return;
     this.#turn = undefined;
-    if (this.#origin === undefined && hasFeature(this.#context.state, "clientOperations")) {
-      this.#origin = Math.floor(this.#context.random() * 2 ** 52);
-    }
-    if (this.#origin !== undefined) {
-      for (const message of turn.messages) {
-        message.origin = this.#origin;
-        message.sequence = ++this.#lastSequence;
-      }
+    this.#origin ??= Math.floor(this.#context.random() * 2 ** 52);
+    for (const message of turn.messages) {
+      message.origin = this.#origin;
+      message.sequence = ++this.#lastSequence;
     }
     this.#mesh.send(turn.messages);
     this.subscribers.deliver(turn.messages);

@@ -1,6 +1,5 @@
 import { backendOf } from "../../../coordination/coordination.ts";
-import { hasFeature } from "../../../coordination/core/features.ts";
-import { memberOf, type State } from "../../../coordination/core/state.ts";
+import { memberOf, NO_STATE, type State } from "../../../coordination/core/state.ts";
 import type { MemberContext } from "../../../coordination/member_context.ts";
 import { detached } from "../../../../kit/context.ts";
 import type { Connection, Reply } from "../../../../transport/rpc/connection.ts";
@@ -57,7 +56,7 @@ export class Mesh {
   /** Follows the member list. */
   update(): void {
     const { state, local } = this.#context;
-    if (state === this.#state || !hasFeature(state, "channels")) return;
+    if (state === this.#state || state === NO_STATE) return;
     this.#state = state;
     const ownAddr = memberOf(state, local.member)?.addr;
     const sessions = new Map<string, string | null>();
@@ -109,7 +108,7 @@ export class Mesh {
   #connect(addr: string): ReturnType<PeerHost["connect"]> {
     const { state, local, rpc } = this.#context;
     const own = memberOf(state, local.member);
-    if (this.#isClosing || own === undefined || !hasFeature(state, "channels")) return undefined;
+    if (this.#isClosing || own === undefined) return undefined;
     return {
       connection: rpc.connect(addr, HELLO.lane),
       hello: { cluster: this.#cluster, addr: own.addr, hasPublished: this.#hasPublished },

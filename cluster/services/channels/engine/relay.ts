@@ -4,10 +4,8 @@
  *
  * @module
  */
-import { hasFeature } from "../../../coordination/core/features.ts";
 import type { Engine } from "../../../coordination/engine.ts";
 import { ClusterError } from "../../../coordination/errors.ts";
-import { upgradePending } from "../../../coordination/protocol.ts";
 import type { RequestOrder } from "../../../../kit/pure/request_order.ts";
 import { within } from "../../../../kit/scheduling/clock_waits.ts";
 import { decodeValue } from "../../../store/values.ts";
@@ -40,9 +38,9 @@ export type ChannelRequest =
   }
   /** A long poll for the stream's next {@link Delivery}s, or `null` once a finished stream has no more. */
   | { readonly kind: "poll" }
-  /** From level 7: ends the stream's subscriptions, after all messages that members have sent so far. */
+  /** Ends the stream's subscriptions, after all messages that members have sent so far. */
   | { readonly kind: "finish" }
-  /** From level 9: responds once the other members have what this one has sent. */
+  /** Responds once the other members have what this one has sent. */
   | { readonly kind: "confirm" };
 
 /** What the relay needs of a client's connection. */
@@ -57,20 +55,15 @@ export class ChannelRelay {
     this.#context = context;
   }
 
-  /** @throws {TypeError | ClusterError} When the request is malformed; `upgradePending`, `overloaded`. */
+  /** @throws {TypeError | ClusterError} When the request is malformed; `overloaded`. */
   async handle(
     request: ChannelRequest,
     stream: ClientStream,
     order?: RequestOrder,
   ): Promise<unknown> {
-    const { state } = this.#context;
-    if (!hasFeature(state, "clientChannels")) {
-      throw upgradePending(state, "use a channel from a client", "clientChannels");
-    }
     switch (request?.kind) {
       case "publish":
         if (!Array.isArray(request.messages) || !request.messages.every(isMessage)) break;
-        if (!hasFeature(state, "requestOrder")) order = undefined;
         return await this.#broker.forward(
           request.messages.map(({ channel, text }) => ({ channel, text, order })),
         );

@@ -71,7 +71,7 @@ describe("the codecs of channels", () => {
     );
   });
 
-  it("append the messages' numbers to what earlier releases read", async () => {
+  it("append the messages' numbers to their texts", async () => {
     const codec = PUBLISH.request, sequences = fc.array(fc.maxSafeNat(), { minLength: 1 });
     await fc.assert(fc.property(text, fc.maxSafeNat(), sequences, (text, origin, sequences) => {
       const plain = encode(codec, sequences.map(() => ({ channel: "c", text })));

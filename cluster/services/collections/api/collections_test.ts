@@ -204,19 +204,6 @@ describe("lists and sets", () => {
       "notEmpty",
       'the lists "x", the sets "x"',
     );
-
-    const { members: [old] } = await clusterOf("a", { maxProtocol: 8 });
-    await assertRefused(old.restore(new Response(backup).body), "upgradePending", "lists and sets");
-    for (
-      const call of [
-        lists(old, "x").size("k"),
-        sets(old, "x").add("k", ["a"]),
-        sets(old, "x").clear(),
-        keysOf(sets(old, "x")),
-      ]
-    ) {
-      await assertRefused(call, "upgradePending");
-    }
   });
 
   it("are restored into partitions whose leaders have served calls before", async () => {

@@ -35,7 +35,7 @@ export interface PrefixOptions extends CallOptions {
 
 /**
  * The methods of both lists and sets. A key has at most 1,024 characters, and an empty collection does
- * not exist. Calls reject as those of a store do, and with `upgradePending` below protocol level 9.
+ * not exist. Calls reject as those of a store do.
  */
 export interface Collections {
   /** Resolves to the number of items. */

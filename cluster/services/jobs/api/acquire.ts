@@ -51,7 +51,7 @@ export function acquire(
  * assertEquals(await acquire(cluster, "reindex", { ifAvailable: true }), undefined);
  * ```
  *
- * @throws {ClusterError} As without the option, and `upgradePending` until all members support protocol version 2.
+ * @throws {ClusterError} As without the option.
  */
 export function acquire(
   cluster: Cluster | ClusterClient,

@@ -74,7 +74,7 @@ export function exclusive<R>(
  * assertEquals(await exclusive(cluster, "reindex", tryReindex), undefined);
  * ```
  *
- * @throws {ClusterError} As without the option, and `upgradePending` until all members support protocol version 2.
+ * @throws {ClusterError} As without the option.
  */
 export function exclusive<R>(
   cluster: Cluster | ClusterClient,

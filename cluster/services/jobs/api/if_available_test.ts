@@ -2,7 +2,7 @@
 import { assertEquals, assertRejects } from "@std/assert";
 import { describe, it } from "node:test";
 import { engineInternalsOf } from "../../../member/internals.ts";
-import { type Cluster, ClusterError } from "../../../mod.ts";
+import type { Cluster } from "../../../mod.ts";
 import { jobServiceOf } from "../engine/job_service.ts";
 import type { JobsRequest } from "../messages.ts";
 import { elapse, Members, SLOW } from "./_harness.ts";
@@ -75,12 +75,8 @@ describe("exclusive() with ifAvailable", () => {
     assertEquals(await members.finish(tryLock(caller)), "ran");
   });
 
-  it("needs protocol level 2 and a boolean", SLOW, async () => {
-    const cluster = await new Members({ maxProtocol: 1 }).join("a");
-    assertEquals(
-      (await assertRejects(() => tryLock(cluster), ClusterError)).reason,
-      "upgradePending",
-    );
+  it("needs a boolean", SLOW, async () => {
+    const cluster = await new Members().join("a");
     await assertRejects(
       () => exclusive(cluster, "x", () => {}, { ifAvailable: 1 as never }),
       TypeError,
@@ -90,26 +86,20 @@ describe("exclusive() with ifAvailable", () => {
 });
 
 describe("the requests for an uncontended lock", () => {
-  for (
-    const [maxProtocol, each, last] of [[1, ["wishes", "offer"], []], [2, ["inline"], [
-      "inline",
-    ]]] as const
-  ) {
-    it(`number ${each.length} at protocol level ${maxProtocol}`, SLOW, async () => {
-      const members = new Members({ maxProtocol });
-      for (const name of "abc") await members.join(name, 1);
-      await members.world.advance(10_000);
-      const [, caller] = members.around("x");
-      const requests: string[] = [];
-      for (const cluster of members.all) {
-        intercept(
-          cluster,
-          (request) => requests.push("inline" in request ? "inline" : request.type),
-        );
-      }
-      for (const name of "xxy") await members.finish(exclusive(caller, name, () => {}));
-      await members.world.advance(1_000);
-      assertEquals(requests, [...each, ...each, ...each, ...last]);
-    });
-  }
+  it("number one, and one more for the last release", SLOW, async () => {
+    const members = new Members();
+    for (const name of "abc") await members.join(name, 1);
+    await members.world.advance(10_000);
+    const [, caller] = members.around("x");
+    const requests: string[] = [];
+    for (const cluster of members.all) {
+      intercept(
+        cluster,
+        (request) => requests.push("inline" in request ? "inline" : request.type),
+      );
+    }
+    for (const name of "xxy") await members.finish(exclusive(caller, name, () => {}));
+    await members.world.advance(1_000);
+    assertEquals(requests, Array(4).fill("inline"));
+  });
 });

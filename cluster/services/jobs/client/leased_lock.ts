@@ -55,7 +55,6 @@ export class LeasedLock {
   #renewedMs = -Infinity;
   #isRenewing = false;
   /** A request for the ticket that has had no response. */
-  #acquiring: Promise<unknown> | undefined;
   #cancelCheck: (() => void) | undefined;
 
   constructor(environment: LockEnvironment, ticket: LeasedTicket, leaseMs: number) {
@@ -93,7 +92,7 @@ export class LeasedLock {
         { ...request, waitMs: pollMs },
         waitMs + this.#timeoutMs,
       );
-      this.#acquiring = sent.catch(() => {});
+      sent.catch(() => {}); // after an abort
       let response: LeaseResponse | undefined, cause: unknown;
       try {
         response = await abortable(sent, signal);
@@ -110,7 +109,6 @@ export class LeasedLock {
         cause = error;
         await pause(clock, backoffMs(failures++), signal);
       }
-      this.#acquiring = undefined;
       if (response === "taken") return undefined;
       if (response === "full") throw fullError(ACTION, name);
       if (response === "overloaded") throw tooManyTickets(name);
@@ -145,13 +143,6 @@ export class LeasedLock {
     if (this.isExpired) this.lose(leaseExpired());
     this.#cancelCheck?.();
     this.#abort.abort(new ClusterError("gone", "The work has ended"));
-    const acquiring = this.#acquiring;
-    await this.#sendRelease(stopped);
-    // Below protocol level 8, a request that is still on its way can take a new ticket.
-    void acquiring?.then(() => this.#sendRelease(stopped));
-  }
-
-  async #sendRelease(stopped: AbortSignal): Promise<void> {
     const { clock } = this.#environment;
     const untilMs = clock.now() + this.#leaseMs;
     for (let failures = 0; !stopped.aborted && clock.now() < untilMs; failures++) {

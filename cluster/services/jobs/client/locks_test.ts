@@ -214,7 +214,7 @@ describe("a client's lock", SLOW, () => {
     await members.world.advance(100);
     await members.world.advance(1_000, abort.abort());
     assertEquals([aborted.held, responses], [undefined, ["late"]]);
-    link.delayed = 4;
+    link.delayed = 3;
     const calls = [1, 2].map((n) => take(() => order.push(n)));
     await members.finish(Promise.all([...calls, locks.exclusive("other", () => {})]));
     assertEquals([order, responses], [[1, 2], ["late", "late"]]);
@@ -367,10 +367,9 @@ describe("a client's lock", SLOW, () => {
     });
   }
 
-  it("refuses bad input, too many calls and protocol level 4, and gives up without a leader", async () => {
-    const members = new Members({ maxProtocol: 4 });
+  it("refuses bad input and too many calls, and gives up without a leader", async () => {
+    const members = new Members();
     const client = clientOf(await members.join("a", 1));
-    await assertRefused(members.finish(client.take(() => {})), "upgradePending");
     await assertRejects(() => client.take(7), TypeError, "work");
     await assertRejects(() => client.take(() => {}, { leaseMs: 10 }), RangeError, "leaseMs");
     await assertRejects(() => client.locks.exclusive("", () => {}), TypeError, "name");

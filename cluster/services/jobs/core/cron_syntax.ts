@@ -1,6 +1,6 @@
 /**
  * Translates cron dialects to the syntax that every released member parses, and detects ambiguous schedules. This happens where a job is
- * declared: a leader must still run whatever an older member declares.
+ * declared: a leader must still run whatever an earlier release has stored.
  *
  * @module
  */

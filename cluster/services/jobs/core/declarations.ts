@@ -15,7 +15,7 @@ export type Declaration =
     readonly kind: "job";
     readonly name: string;
     readonly plan: Plan;
-    /** Set while the application's thread is blocked. Leaders of release 0.3.0 ignore it. */
+    /** Set while the application's thread is blocked. */
     readonly isBlocked?: true;
   };
 

@@ -19,7 +19,7 @@ export interface LockGrant extends Grant {
   readonly kind: "lock";
   /** Identifies the call within its session. */
   readonly id: number;
-  /** Set for a client, from protocol level 5. It gets no offers: it asks for its lock, and renews this lease. */
+  /** Set for a client. It gets no offers: it asks for its lock, and renews this lease. */
   readonly leaseMs?: number;
 }
 
@@ -60,7 +60,7 @@ export interface Reply {
   readonly agoMs?: number;
   /** How long it has run. */
   readonly tookMs?: number;
-  /** From protocol level 2: what a failed run threw. */
+  /** The error that a failed run threw. */
   readonly error?: string;
 }
 

@@ -4,7 +4,7 @@ import type { RunGrant } from "./grant.ts";
 /** How many attempts a job's record keeps. */
 export const MAX_RUNS = 10;
 
-/** What a job's record holds for operators. Older versions keep it without reading it. */
+/** What a job's record holds for operators. */
 export interface History {
   /** Where and when the grant with this token was issued. */
   issued?: { readonly token: number; readonly member?: string | undefined; readonly atMs: number };

@@ -11,7 +11,7 @@ import { type Effect, type Replied, type RunGrant, type Saved, savedWithPrefix }
 interface Disposal {
   readonly session: number;
   readonly atMs: number;
-  /** The job's token then. Older versions keep this record without reading it; a run under one of them invalidates it. */
+  /** The job's token then. A later run, which an earlier release may have stored, invalidates the record. */
   readonly token: number;
   /** The member has stayed for {@link SHUTDOWN_WINDOW_MS}. */
   readonly isFinal?: true;

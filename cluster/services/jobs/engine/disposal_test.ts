@@ -104,11 +104,4 @@ describe("the last run of a disposed job", () => {
     const { done, running } = await job.stats();
     assertEquals({ done, running }, { done: 1, running: 0 });
   });
-
-  it("is remembered below protocol level 8, where a leader may count tokens for each job", async () => {
-    const { world, worker, offers, handle } = await setUp({ maxProtocol: 7 });
-    runOnce(KINDS.job, worker, "x");
-    await world.advance(10_000);
-    assertEquals((await handle(offers[0])).outcome, "done");
-  });
 });

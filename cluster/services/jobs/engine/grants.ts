@@ -1,4 +1,3 @@
-import { hasFeature } from "../../../coordination/core/features.ts";
 import type { MemberContext } from "../../../coordination/member_context.ts";
 import { ClusterError } from "../../../coordination/errors.ts";
 import type { Held } from "../../../coordination/leaderships.ts";
@@ -114,7 +113,7 @@ export class HeldGrant {
       outcome,
       agoMs: Math.floor(nowMs - atMs),
       tookMs: Math.floor(atMs - this.#startedMs),
-      ...(this.error !== undefined && hasFeature(this.#context.state, "jobErrors") &&
+      ...(this.error !== undefined &&
         { error: this.error }),
     };
   }

@@ -5,11 +5,9 @@
  */
 import { setMaxListeners } from "node:events";
 import { backendOf } from "../../../coordination/coordination.ts";
-import { hasFeature } from "../../../coordination/core/features.ts";
 import { CALL_TIMEOUT_MS } from "../../../coordination/core/timing.ts";
 import type { DataContext } from "../../../store/partition_data.ts";
 import { ClusterError } from "../../../coordination/errors.ts";
-import { upgradePending } from "../../../coordination/protocol.ts";
 import { LogThrottle } from "../../../../kit/logger.ts";
 import { StoppedError } from "../../../../kit/stopped_error.ts";
 import { pauseAtMost, within } from "../../../../kit/scheduling/clock_waits.ts";
@@ -146,7 +144,7 @@ export class JobService {
   /**
    * Acquires a lock. With `ifAvailable`, resolves to `undefined` if it is taken.
    *
-   * @throws {ClusterError} `overloaded`, `noMajority`, `full`, `upgradePending`; or the reason of `signal`.
+   * @throws {ClusterError} `overloaded`, `noMajority`, `full`; or the reason of `signal`.
    */
   async lock(
     partition: number,
@@ -156,13 +154,7 @@ export class JobService {
   ): Promise<HeldLock | undefined> {
     signal?.throwIfAborted();
     if (this.#isDraining) throw this.#context.calls.errorOf("take a lock", false);
-    if (ifAvailable) {
-      const { state } = this.#context;
-      if (!hasFeature(state, "inlineLocks")) {
-        throw upgradePending(state, "take a lock with 'ifAvailable'", "inlineLocks");
-      }
-      if (this.#locksByName.get(name)?.isAborted === false) return undefined;
-    }
+    if (ifAvailable && this.#locksByName.get(name)?.isAborted === false) return undefined;
     if (this.#waiters >= MAX_WAITERS) {
       const message =
         `Cannot take a lock as ${MAX_WAITERS} calls of this member are waiting: limit their concurrency`;

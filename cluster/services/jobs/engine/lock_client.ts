@@ -1,4 +1,3 @@
-import { hasFeature } from "../../../coordination/core/features.ts";
 import { type MemberId, memberOf, type State } from "../../../coordination/core/state.ts";
 import { CALL_TIMEOUT_MS } from "../../../coordination/core/timing.ts";
 import type { MemberContext } from "../../../coordination/member_context.ts";
@@ -243,7 +242,7 @@ export class LockClient {
         : undefined,
       waits,
       cancels,
-      inline: hasFeature(context.state, "inlineLocks") || undefined,
+      inline: true,
     });
     if (response === null) {
       this.#mustDeclare ||= declares;
@@ -253,9 +252,9 @@ export class LockClient {
     if (unacknowledged !== this.#unacknowledged) return true; // the tickets are void, and requested again
     // Without a lease the request is repeated, as an inline grant may not outlast its leader.
     const mayHold = context.local.session === session && context.local.holdsLease;
-    if (typeof response === "object" && waits.length > 0 && !mayHold) return false;
+    if (response !== "full" && waits.length > 0 && !mayHold) return false;
     for (const [index, [id, name]] of waits.entries()) {
-      const token = typeof response === "object" ? response[index] : null;
+      const token = response === "full" ? null : response[index];
       if (response === "full") this.cancel(id, fullError("take a lock", name));
       else if (typeof token === "number") {
         this.take(id)?.granted({ kind: "lock", name, session, id, token }, true);

@@ -7,7 +7,6 @@
  *
  * @module
  */
-import { hasFeature } from "../../../coordination/core/features.ts";
 import type { MemberContext } from "../../../coordination/member_context.ts";
 import { pauseAtMost } from "../../../../kit/scheduling/clock_waits.ts";
 import { compareGrants, type RunGrant, type SingletonGrant } from "../core/grant.ts";
@@ -86,7 +85,7 @@ export class RetiredGrants {
   async #mayForget({ partition, grant: { session, name } }: Retired): Promise<boolean> {
     const { context: { state }, sessions } = this.#options;
     const leader = state.partitions[partition]?.leader;
-    if (leader === undefined || !hasFeature(state, "retiredRuns")) return false;
+    if (leader === undefined) return false;
     const request = { type: "reliesOn", partition, epoch: leader.epoch, session, name } as const;
     return await sessions.send<boolean>(leader.session, request) === false;
   }

@@ -183,15 +183,15 @@ export class Scheduler implements RunSource {
         this.#arm();
         return this.#claims.holder(request.name) === request.by;
       case "wishes": {
-        const { session, waits, cancels, inline = false } = request;
+        const { session, waits, cancels } = request;
         for (const id of cancels) this.#stepLocks({ type: "cancel", session, id });
         if (store.isFull) return "full";
         const { deadline } = this.#locks;
         for (const [id, name] of waits) {
-          this.#stepLocks({ type: "wait", session, id, name, inline });
+          this.#stepLocks({ type: "wait", session, id, name, inline: true });
         }
         if (this.#locks.deadline < deadline) this.#arm();
-        return !inline || waits.map(([id]) => this.#locks.grantedToken({ session, id }) ?? null);
+        return waits.map(([id]) => this.#locks.grantedToken({ session, id }) ?? null);
       }
     }
   }

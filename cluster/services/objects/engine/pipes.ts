@@ -6,11 +6,8 @@
  */
 import type { Connection } from "../../../../transport/rpc/connection.ts";
 import { TICK_MS } from "../limits.ts";
-import { streamPipe } from "../compat/stream_pipe.ts";
-import { hasFeature } from "../../../coordination/core/features.ts";
 import type { Endpoint, Returned } from "../../../coordination/engine.ts";
 import type { ApplicationThread, MemberContext } from "../../../coordination/member_context.ts";
-import type { Transport } from "../../../../transport/transport.ts";
 import { Encoder } from "../wire/codec.ts";
 import { MESSAGES, type Pipe, type PipeHandlers, rpcPipe } from "./pipe.ts";
 
@@ -40,7 +37,6 @@ export const PIPES: Endpoint<Pipes> = {
 /** Opens and accepts the pipes that carry messages between gateways and owners. */
 export class Pipes {
   readonly #context: MemberContext;
-  readonly #transport: Transport;
   readonly #pipes = new Map<number, Pipe>();
   readonly #handlers = new WeakMap<Connection, PipeHandlers>();
   /** Cancels the poll of each backlogged pipe. */
@@ -52,24 +48,18 @@ export class Pipes {
 
   constructor(context: MemberContext) {
     this.#context = context;
-    this.#transport = context.protocols.transport("objects");
   }
 
   /** Accepts the links of other members' gateways, until this member has closed. */
   async listen(listener: Listener): Promise<void> {
     const { rpc, watchers, application } = this.#context;
-    const accept = (open: (handlers: PipeHandlers) => Pipe): void => {
-      this.#add(--this.#lastAcceptedId, open);
-      this.#emit(this.#lastAcceptedId, "accepted");
-    };
     this.#listener = listener;
     rpc.serve(MESSAGES, (bytes, { connection }) => {
-      if (!this.#handlers.has(connection)) accept((handlers) => this.#over(connection, handlers));
+      if (!this.#handlers.has(connection)) {
+        this.#add(--this.#lastAcceptedId, connection);
+        this.#emit(this.#lastAcceptedId, "accepted");
+      }
       this.#handlers.get(connection)!.received(bytes);
-    });
-    this.#transport.serve({
-      packet: () => {},
-      connection: (conn) => accept((handlers) => streamPipe(Promise.resolve(conn), handlers)),
     });
     if (application !== undefined) this.#tick(application);
     await new Promise<void>((resolve) => watchers.subscribe(() => {}, resolve));
@@ -77,14 +67,7 @@ export class Pipes {
   }
 
   open(id: number, addr: string): void {
-    const { state, rpc } = this.#context;
-    this.#add(
-      id,
-      (handlers) =>
-        hasFeature(state, "binaryRpc")
-          ? this.#over(rpc.connect(addr, MESSAGES.lane), handlers)
-          : streamPipe(this.#transport.dial(addr), handlers),
-    );
+    this.#add(id, this.#context.rpc.connect(addr, MESSAGES.lane));
   }
 
   /** @param bytes Whole messages. */
@@ -111,12 +94,7 @@ export class Pipes {
     pipe?.close();
   }
 
-  #over(connection: Connection, handlers: PipeHandlers): Pipe {
-    this.#handlers.set(connection, handlers);
-    return rpcPipe(connection, handlers);
-  }
-
-  #add(id: number, open: (handlers: PipeHandlers) => Pipe): void {
+  #add(id: number, connection: Connection): void {
     const ended = (cause: unknown): void => {
       if (!this.#pipes.has(id)) return;
       this.close(id);
@@ -132,7 +110,9 @@ export class Pipes {
       this.#waitingBytes += size;
       handled.catch(ended).then(() => this.#waitingBytes -= size, this.#context.fail);
     };
-    this.#pipes.set(id, open({ received, ended }));
+    const handlers = { received, ended };
+    this.#handlers.set(connection, handlers);
+    this.#pipes.set(id, rpcPipe(connection, handlers));
   }
 
   #emit(id: number, ...event: PipeEvent): void {

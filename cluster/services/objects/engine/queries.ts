@@ -5,7 +5,6 @@
  */
 import type { KindStatus } from "../../../../dashboard/core/inventory.ts";
 import type { ComponentKey } from "../../../coordination/components.ts";
-import { hasFeature } from "../../../coordination/core/features.ts";
 import type { Endpoint, Returned } from "../../../coordination/engine.ts";
 import { isNotServed } from "../../../../transport/protocols/negotiation.ts";
 import { jsonMethod, type Method } from "../../../../transport/rpc/method.ts";
@@ -73,7 +72,6 @@ export class ObjectQueries {
         if (isNotServed(error) || (error as Partial<UnreachableError>).refused) return [];
       }
     }
-    // Protocol 1 reports a member without objects like any other failure.
-    return !hasFeature(this.#context.state, "binaryRpc") ? [] : partitions;
+    return partitions;
   }
 }

@@ -1,5 +1,4 @@
 import type { ClientResponse } from "../../../member/relay/protocol.ts";
-import { hasFeature } from "../../../coordination/core/features.ts";
 import { type Failure, failureOf, labelOf } from "../failures.ts";
 import type { ClusterError } from "../../../coordination/errors.ts";
 import type { ObjectRequest } from "../protocol.ts";
@@ -34,9 +33,7 @@ export async function callForClient(
   const { readers } = gateway;
   const target = { partition, kind, key };
   if (readers.state.restore !== undefined) throw failureOf(labelOf(target), "restoring", false);
-  const context = typeof trace === "string" && hasFeature(readers.state, "traceContext")
-    ? trace
-    : "";
+  const context = typeof trace === "string" ? trace : "";
   const call = new RelayedCall(target, method, args.map(decodeOptional), readers, context);
   if (order !== undefined) call.clientOrder = orderText(order);
   gateway.admission.call(gateway.route(target.partition), call);

@@ -1,4 +1,3 @@
-import { hasFeature } from "../../../coordination/core/features.ts";
 import { tooFewReplicas } from "../../../coordination/core/replicas/min_replicas.ts";
 import { traceContext } from "../../../../kit/tracing.ts";
 import { tooLarge } from "../../../store/value_limits.ts";
@@ -19,12 +18,6 @@ export interface Target {
   readonly partition: number;
   readonly kind: string;
   readonly key: string;
-}
-
-/** The trace context for a request. Members of protocol 1 get none. */
-export function traceFor(readers: Readers): string {
-  const trace = traceContext();
-  return trace === "" || hasFeature(readers.state, "traceContext") ? trace : "";
 }
 
 /** A request at its gateway, until it completes. */
@@ -84,7 +77,7 @@ export class PendingCall extends PendingRequest {
     method: string,
     args: readonly unknown[],
     readers: Readers,
-    trace: string = traceFor(readers),
+    trace: string = traceContext(),
   ) {
     super(target);
     this.#method = method;

@@ -1,4 +1,3 @@
-import { hasFeature } from "../../../coordination/core/features.ts";
 import { Bodies } from "../wire/bodies.ts";
 import type { Link, Receiver } from "../wire/link.ts";
 import type { Message } from "../wire/messages.ts";
@@ -37,10 +36,7 @@ export class GatewayConnection implements AttachedGateway, Receiver, RequestOrig
     this.services = owner.services;
     this.link = link;
     this.bodies = new Bodies(link);
-    this.receipts = new Receipts(
-      link,
-      () => hasFeature(owner.services.readers.state, "outputReceipts"),
-    );
+    this.receipts = new Receipts(link);
     link.receiver = this;
   }
 

@@ -4,7 +4,6 @@
  * @module
  */
 import { Buffer } from "node:buffer";
-import { hasFeature } from "../../../coordination/core/features.ts";
 import { misuse } from "../../../../kit/pure/options.ts";
 import { MAX_MESSAGE_BYTES } from "../limits.ts";
 import { decodeMutable } from "../../../store/values.ts";
@@ -145,8 +144,7 @@ export class OwnedSocket implements Addressee {
 
   #write(payload: Payload): void {
     const { link, receipts } = this.gateway;
-    const mayShare = hasFeature(this.#services.readers.state, "sharedOutput");
-    const dataBytes = link.deliver(this, payload, mayShare) ? Buffer.byteLength(payload.data) : 0;
+    const dataBytes = link.deliver(this, payload) ? Buffer.byteLength(payload.data) : 0;
     receipts.add(this.#slot.unsent, LINK_OVERHEAD_BYTES + dataBytes);
   }
 

@@ -12,7 +12,7 @@ const BROKEN = new NoResponseError("the stream broke");
 const REFUSED = new UnreachableError("b:1", "refused", { refused: true });
 
 /** Whether a new owner of partition 3 still waits for a member after these results of its requests. */
-async function isAwaited(results, level = 2) {
+async function isAwaited(results) {
   const time = new VirtualTime();
   const request = async () => {
     const result = await (results.shift() ?? new Promise(() => {}));
@@ -23,7 +23,7 @@ async function isAwaited(results, level = 2) {
     view: { members: [{ name: "b", addr: "b:1", live: true }] },
 
     defer: (run) => time.defer(run),
-    connect: () => new ObjectQueries({ state: { level }, rpc: { request } }),
+    connect: () => new ObjectQueries({ rpc: { request } }),
   }).start(3, () => {});
   await time.advance(1);
   return awaited.has("b");
@@ -42,6 +42,5 @@ describe("a new owner", () => {
     for (const results of [[[]], [BROKEN, [4]], [notServed], [REFUSED], [BROKEN, REFUSED]]) {
       assertEquals(await isAwaited([...results]), false, `${results}`);
     }
-    assertEquals(await isAwaited([BROKEN, BROKEN], 1), false);
   });
 });

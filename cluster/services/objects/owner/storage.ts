@@ -1,12 +1,9 @@
 import { assertBoolean, assertOptions, assertRange } from "../../../../kit/pure/arguments.ts";
 import { misuse } from "../../../../kit/pure/options.ts";
 import { patternWarningOf, shown } from "../../../../kit/pure/words.ts";
-import { utf8Length } from "../../../../kit/pure/utf8_length.ts";
 import { ClusterError } from "../../../coordination/errors.ts";
-import { hasFeature } from "../../../coordination/core/features.ts";
 import { APPEND_MARK } from "../../../store/core/keys.ts";
 import { decodeValue } from "../../../store/values.ts";
-import { labelOf } from "../failures.ts";
 import { appendRecordOf, storageGroupOf } from "../stored_format.ts";
 import { MIB } from "../limits.ts";
 import type { EntriesOptions, ObjectStorage } from "../types.ts";
@@ -23,8 +20,6 @@ const MAX_VALUE_BYTES = MIB;
 const MAX_OBJECT_BYTES = 16 * MIB;
 /** A `clear` of more entries writes a tombstone, since their deletions would block all replicas. */
 const MAX_CLEARED_ENTRIES = 4_096;
-/** The keys of all entries that one change can delete. */
-const MAX_CLEARED_BYTES = 128 * MIB;
 const ENTRY_OVERHEAD_BYTES = 100;
 
 /** What storage needs of its activation. */
@@ -130,9 +125,10 @@ export class ActivationStorage implements ObjectStorage {
 
   clear(): void {
     this.#activation.assertActive("delete values");
-    const { state } = this.#services.readers;
-    if (this.#encoded.size <= MAX_CLEARED_ENTRIES || !hasFeature(state, "tombstones")) {
-      return this.#deleteEach();
+    if (this.#encoded.size <= MAX_CLEARED_ENTRIES) {
+      this.#sorted = undefined;
+      for (const name of this.#encoded.keys()) this.delete(name);
+      return;
     }
     const freedBytes = this.#bytes + this.#encoded.size * this.#overheadBytes;
     this.#activation.barrier.clear(this.#group, -freedBytes);
@@ -141,21 +137,6 @@ export class ActivationStorage implements ObjectStorage {
     this.#bytes = 0;
     this.#appended.cleared();
     this.#writeMarks();
-  }
-
-  #deleteEach(): void {
-    let bytes = this.#encoded.size * utf8Length(this.#group);
-    for (const name of this.#encoded.keys()) bytes += utf8Length(name) + 8;
-    if (bytes > MAX_CLEARED_BYTES) {
-      throw new ClusterError(
-        "tooLarge",
-        `Cannot delete ${this.#encoded.size} values of the object ${
-          labelOf(this.#object)
-        } at once as their keys exceed ${MAX_CLEARED_BYTES} bytes: delete some, await, and repeat`,
-      );
-    }
-    this.#sorted = undefined;
-    for (const name of this.#encoded.keys()) this.delete(name);
   }
 
   /** Roughly the memory of an entry beside its name and value. Its key is also in an index. */
@@ -170,7 +151,6 @@ export class ActivationStorage implements ObjectStorage {
 
   /** A mark is no larger than the entry whose deletion causes it, so a full member accepts the change. */
   #writeMarks(): void {
-    if (!hasFeature(this.#services.readers.state, "appendMarks")) return;
     const { record, highWaterMark } = this.#appended.takeWrites(this.#encoded);
     const { barrier } = this.#activation;
     if (record !== undefined) {

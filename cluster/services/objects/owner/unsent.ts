@@ -62,20 +62,17 @@ export class Unsent {
 /** Holds the bytes that were written to one link against their objects, until its gateway has confirmed them. */
 export class Receipts {
   readonly #link: Pick<Link, "send" | "isOver">;
-  readonly #isSupported: () => boolean;
   /** The oldest first. */
   readonly #asked: Map<Unsent, number>[] = [];
   #batch = new Map<Unsent, number>();
   #batchBytes = 0;
 
-  /** @param isSupported Whether the gateway confirms. Otherwise nothing is counted. */
-  constructor(link: Pick<Link, "send" | "isOver">, isSupported: () => boolean) {
+  constructor(link: Pick<Link, "send" | "isOver">) {
     this.#link = link;
-    this.#isSupported = isSupported;
   }
 
   add(unsent: Unsent, bytes: number): void {
-    if (this.#link.isOver || !this.#isSupported()) return;
+    if (this.#link.isOver) return;
     unsent.add(bytes);
     this.#batch.set(unsent, (this.#batch.get(unsent) ?? 0) + bytes);
     if ((this.#batchBytes += bytes) >= BATCH_BYTES) this.ask();

@@ -103,14 +103,6 @@ describe("objects: appended names", () => {
     await assertRejects(() => env.k.send(), RangeError, "no name follows");
   });
 
-  it("leave no mark below protocol 9", async () => {
-    const member = await new TestCluster(inbox).join("old", { maxProtocol: 8 });
-    await member.get("k").send(3);
-    await member.get("k").delete(nameOf(3));
-    await member.get("k").destroy();
-    assertEquals(storedKeys(member), []);
-  });
-
   it("are paged with startAfter, which is an exclusive lower bound", async () => {
     const { k } = await inboxes(1);
     for (const name of ["", "a", "a\0", "b"]) await k.set(name);

@@ -330,7 +330,7 @@ describe("the messages of one turn", () => {
     for (const turn of [range(50), range(50).map((id) => 50 + id)]) {
       for (const id of turn) {
         const socket = { id, lastFrame: 0 };
-        for (const data of messagesOf(id)) near.deliver(socket, copies.of(data), true);
+        for (const data of messagesOf(id)) near.deliver(socket, copies.of(data));
         near.send({ type: "close", socket: id, code: 1000, reason: "" });
       }
       flushes.pop()();

@@ -1,11 +1,9 @@
 // @ts-nocheck: test code
-import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
+import { assert, assertEquals, assertRejects } from "@std/assert";
 import { describe, it } from "node:test";
 import { ClusterError } from "../../../mod.ts";
 import { clusterOf, MIB, range, usageOf } from "../../../store/_harness.ts";
 import { objects, type Self } from "../mod.ts";
-import { LoadedStorage } from "../owner/loaded_storage.ts";
-import { ActivationStorage } from "../owner/storage.ts";
 
 const log = (self: Self) => ({
   fill: (count, length) => range(count).forEach(() => self.storage.append("x".repeat(length))),
@@ -79,15 +77,5 @@ describe("objects and the memory budget", () => {
     assertEquals(await one.values(), ["all"]);
     await world.advance(2_000);
     assert(shareOf() < 0.05, `${shareOf()}`);
-  });
-
-  it("below protocol 9, a clear that no change can carry names the remedy, and deletes nothing", () => {
-    const entries = range(22_000).map((i) => [`${i}`, "0"]);
-    const takeEntries = () => new LoadedStorage({ marks: {} }).add(entries);
-    const services = { readers: { state: { level: 8 } } };
-    const slot = { kind: "log", key: ESCAPED_KEY, takeEntries, services };
-    const storage = new ActivationStorage(slot, { assertActive() {} });
-    assertThrows(() => storage.clear(), ClusterError, "delete some, await, and repeat");
-    assertEquals(storage.size, 22_000);
   });
 });

@@ -121,7 +121,7 @@ describe("the calls of running handlers pass a hold", () => {
 });
 
 describe("the limits of a hold", () => {
-  /** As from many gateways, or one of an earlier release. */
+  /** As from many gateways. */
   function unwindowed(env, method, argument) {
     const { host: { gateway }, cluster } = env.gateway;
     const target = { partition: cluster.partition("k"), kind: "thing", key: "k" };

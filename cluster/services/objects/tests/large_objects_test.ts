@@ -84,11 +84,4 @@ describe("objects with many entries", () => {
     await target.gateway.cluster.restore(new Blob(backup).stream());
     assertEquals([await target.k.read(), entriesOn(target.gateway).size], [expected, 2]);
   });
-
-  it("are cleared entry by entry below protocol 9", async () => {
-    const member = await new TestCluster(board).join("old", { maxProtocol: 8 });
-    await member.get("k").fill(5_000);
-    await member.get("k").reset();
-    assertEquals(entriesOn(member).size, 1);
-  });
 });

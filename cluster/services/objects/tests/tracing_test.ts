@@ -102,12 +102,6 @@ describe("objects under OpenTelemetry", needs("env"), () => {
     }
   });
 
-  it("send no context at protocol level 1", async () => {
-    using world = await traced({ maxProtocol: 1 });
-    assertEquals(await world.carts.get(world.keyAt("b")).inner(), "b");
-    assertEquals(world.paths(), ["CLIENT cart/inner"]);
-  });
-
   for (const hook of ["onStart", "onEnd"]) {
     it(`work when a span processor throws in ${hook}`, async () => {
       using world = await traced({}, [{ onStart() {}, onEnd() {}, [hook]: () => assert(false) }]);

@@ -48,12 +48,8 @@ export class Deliveries {
     return this.#shareable.has(payload);
   }
 
-  /**
-   * Returns a new frame, unless the message can join one that is not before the socket's last.
-   *
-   * @param mayShare Whether the receiver knows `shareData`.
-   */
-  add(socket: Addressee, payload: Payload, mayShare: boolean): Message<"deliver"> | undefined {
+  /** Returns a new frame, unless the message can join one that is not before the socket's last. */
+  add(socket: Addressee, payload: Payload): Message<"deliver"> | undefined {
     const frames = this.#frames.get(payload);
     const frame = frames && firstFrom(frames, socket.lastFrame);
     if (frame !== undefined) {
@@ -68,7 +64,7 @@ export class Deliveries {
     const added = { number: socket.lastFrame = ++this.#lastFrame, message };
     if (frames === undefined) this.#frames.set(payload, [added]);
     else frames.push(added);
-    if (mayShare && payload.data.length >= MIN_SHARED_LENGTH) {
+    if (payload.data.length >= MIN_SHARED_LENGTH) {
       const all = this.#shareable.get(payload);
       if (all === undefined) this.#shareable.set(payload, [message]);
       else all.push(message);

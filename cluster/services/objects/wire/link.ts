@@ -35,9 +35,9 @@ export abstract class Link {
   }
 
   /** Sends data to a client. Returns false if it travels with the same data for another. */
-  deliver(socket: Addressee, payload: Payload, mayShare: boolean): boolean {
+  deliver(socket: Addressee, payload: Payload): boolean {
     const isShared = this.#deliveries.shares(payload);
-    const frame = this.isOver ? undefined : this.#deliveries.add(socket, payload, mayShare);
+    const frame = this.isOver ? undefined : this.#deliveries.add(socket, payload);
     if (frame !== undefined) this.send(frame);
     return frame !== undefined && !isShared;
   }

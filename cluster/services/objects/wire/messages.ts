@@ -11,7 +11,7 @@ export interface Fields {
   number: number;
   flag: boolean;
   text: string;
-  /** One of the last fields, which older members neither send nor read; absent when it and all later ones are empty. */
+  /** One of the last fields, absent when it and all later ones are empty. */
   trailingText: string;
   /** Text or bytes. */
   data: string | Uint8Array;
@@ -92,10 +92,10 @@ export const MESSAGES = {
   close: { socket: "number", code: "number", reason: "text" },
   /** The owner has dropped the socket, and messages may be lost. */
   lose: { socket: "number" },
-  /** From protocol level 9. The gateway responds once it has handled all earlier messages. */
+  /** The gateway responds once it has handled all earlier messages. */
   confirmOutput: {},
   outputConfirmed: {},
-  /** From protocol level 9. The link keeps the data, under the next index, until `forgetData`. */
+  /** The link keeps the data, under the next index, until `forgetData`. */
   shareData: { data: "data" },
   deliverShared: { sockets: "numbers", index: "number" },
   forgetData: {},

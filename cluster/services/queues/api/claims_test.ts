@@ -12,20 +12,18 @@ import { EMPTY, gated } from "./_harness.ts";
 const CLAIM = { type: "claim", queue: "q", session: 1, id: 1, limit: 1 };
 
 describe("claims", () => {
-  for (const [maxProtocol, forTasks, forNothing] of [[6, 11, 0], [5, 20, 1]]) {
-    it(`log ${forTasks} changes for ten tasks of a key at level ${maxProtocol}`, async () => {
-      const { world, members: [a, b] } = await clusterOf("ab", { partitions: 1, maxProtocol });
-      const [tasks, seen] = [queue(b, "q"), []];
-      await Promise.all(range(10).map((i) => tasks.add(i, { key: "k" })));
-      const { log } = runtimeOf(a).data.replica(0), before = log.lastIndex;
-      tasks.work(({ data }) => void seen.push(data));
-      await world.advance(1_000);
-      assertEquals([seen, await tasks.stats()], [range(10), EMPTY]);
-      assertEquals(log.lastIndex - before, forTasks);
-      await Promise.all([sendCommand(runtimeOf(b), 0, CLAIM), world.advance(100)]);
-      assertEquals(log.lastIndex - before, forTasks + forNothing);
-    });
-  }
+  it("log 11 changes for ten tasks of a key, and none if they find nothing", async () => {
+    const { world, members: [a, b] } = await clusterOf("ab", { partitions: 1 });
+    const [tasks, seen] = [queue(b, "q"), []];
+    await Promise.all(range(10).map((i) => tasks.add(i, { key: "k" })));
+    const { log } = runtimeOf(a).data.replica(0), before = log.lastIndex;
+    tasks.work(({ data }) => void seen.push(data));
+    await world.advance(1_000);
+    assertEquals([seen, await tasks.stats()], [range(10), EMPTY]);
+    assertEquals(log.lastIndex - before, 11);
+    await Promise.all([sendCommand(runtimeOf(b), 0, CLAIM), world.advance(100)]);
+    assertEquals(log.lastIndex - before, 11);
+  });
 
   it("leave their reports to be sent alone if they fail", async () => {
     const { world, members: [a] } = await clusterOf("a", { partitions: 1 });

@@ -122,26 +122,6 @@ describe("the policy of a queue", () => {
     assertEquals([a, b].map((member) => usageOf(member).bytesOfQueue("q")), [0, 0]);
     await add(10);
   });
-
-  it("waits for protocol level 3, as do the other controls", async () => {
-    const { world, members: [a], join, warnings } = await clusterOf("a", { maxProtocol: 2 });
-    const tasks = queue(await join("b", { maxProtocol: 3 }), "q", { keepResultMs: 60_000 });
-    for (
-      const call of [
-        () => tasks.add(),
-        () => tasks.add(1, { priority: 1 }),
-        () => tasks.add(1, { onDuplicate: "error" }),
-        () => tasks.result("x"),
-        tasks.pause,
-      ]
-    ) await assertRefused(call(), "upgradePending", "on a");
-    const id = await tasks.add(new URL("a:b"), { priority: 0, onDuplicate: "ignore", delayMs: -1 });
-    assert(warnings.some((text) => text.includes("without their policies")));
-    await a.leave();
-    await world.advance(5_000);
-    tasks.work(({ data }) => data);
-    assertEquals(await tasks.result(id), "a:b");
-  });
 });
 
 describe("the order of a queue", () => {
@@ -278,16 +258,15 @@ describe("the controls of a queue survive", () => {
     await assertControls(members.find(({ self }) => self.name !== name));
   });
 
-  it("a backup, which an older cluster refuses", async () => {
+  it("a backup", async () => {
     const member = async (options) =>
       (await clusterOf("a", { partitions: 1, ...options })).members[0];
     const source = await member();
     await useControls(source);
     const backup = await new Response(source.backup()).blob();
-    const [same, larger, old] = [
+    const [same, larger] = [
       await member(),
       await member({ partitions: 7 }),
-      await member({ maxProtocol: 2 }),
     ];
     for (const target of [same, larger]) await target.restore(backup.stream());
     await assertControls(same);
@@ -297,7 +276,6 @@ describe("the controls of a queue survive", () => {
     await tasks.result("low");
     assertEquals(await tasks.result("done", { key: "spent" }), new Date(7));
     assertEquals(await tasks.remove("throttled"), true);
-    await assertRefused(old.restore(backup.stream()), "upgradePending");
   });
 
   it("a restart from disk", async () => {

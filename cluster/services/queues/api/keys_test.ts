@@ -1,8 +1,7 @@
 // @ts-nocheck: test code
-import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
+import { assert, assertEquals, assertThrows } from "@std/assert";
 import { describe, it } from "node:test";
-import { policiesOf } from "../caller/policies.ts";
-import { assertRefused, clusterOf } from "../../../store/_harness.ts";
+import { clusterOf } from "../../../store/_harness.ts";
 import { runtimeOf } from "../../../store/wal/_harness.ts";
 import { queue } from "../../../../tests/support/callers.ts";
 import { gated, keyLedBy } from "./_harness.ts";
@@ -26,57 +25,44 @@ describe("the adds of one key", () => {
     }
   });
 
-  for (const maxProtocol of [3, 4]) {
-    it(`keep their order through a refusal and a failover, at level ${maxProtocol}`, async () => {
-      const { world, members: [a, b] } = await clusterOf("abc", { maxProtocol });
-      const [tasks, key, ran, { data }] = [queue(a, "q"), keyLedBy(b), [], runtimeOf(a)];
-      await tasks.add(-1, { key });
-      const route = data.route.bind(data);
-      let [sent, pipelined] = [0, 0];
-      data.route = (partition, operation, callback) => {
-        if (operation.stamp?.after) pipelined++;
-        if (++sent === 3) callback.reject(new Error("lost"));
-        else route(partition, operation, callback);
-      };
-      const adds = range(100).map((i) => tasks.add(i, { key, id: i % 5 ? undefined : `${i}` }));
-      await adds[20];
-      world.crash("b");
-      await Promise.all(adds);
-      tasks.work(({ data }) => ran.push(data));
-      await world.advance(5_000);
-      assertEquals([ran, pipelined > 0], [[-1, ...range(100)], maxProtocol === 4]);
-    });
-  }
+  it("keep their order through a refusal and a failover", async () => {
+    const { world, members: [a, b] } = await clusterOf("abc");
+    const [tasks, key, ran, { data }] = [queue(a, "q"), keyLedBy(b), [], runtimeOf(a)];
+    await tasks.add(-1, { key });
+    const route = data.route.bind(data);
+    let [sent, pipelined] = [0, 0];
+    data.route = (partition, operation, callback) => {
+      if (operation.stamp?.after) pipelined++;
+      if (++sent === 3) callback.reject(new Error("lost"));
+      else route(partition, operation, callback);
+    };
+    const adds = range(100).map((i) => tasks.add(i, { key, id: i % 5 ? undefined : `${i}` }));
+    await adds[20];
+    world.crash("b");
+    await Promise.all(adds);
+    tasks.work(({ data }) => ran.push(data));
+    await world.advance(5_000);
+    assertEquals([ran, pipelined > 0], [[-1, ...range(100)], true]);
+  });
 });
 
 describe("perKey: { ordered: false }", () => {
   const perKey = { ordered: false, concurrency: 2 };
 
-  it("keeps only the limits at level 3, and takes effect with the upgrade", async () => {
-    const { world, members: [old], join, warnings } = await clusterOf("o", { maxProtocol: 3 });
-    const a = await join("a", { maxProtocol: 4 });
+  it("starts due tasks by priority within the limits, past a delayed one", async () => {
+    const { world, members: [a] } = await clusterOf("a");
     const [tasks, { started, handler }] = [queue(a, "q", { perKey }), gated()];
-    tasks.work(handler, { concurrency: 9 });
     await tasks.add("tomorrow", { key: "all", delayMs: 86_400_000 });
     for (const priority of [1, 2, 3]) await tasks.add(priority, { key: "all", priority });
+    tasks.work(handler, { concurrency: 9 });
     await world.advance(5_000);
-    assertEquals([started, runtimeOf(old).state.queues[0].policy], [[], { concurrency: 2 }]);
-    assert(warnings.some((line) => line.includes("stay ordered")));
-    await assertRefused(
-      policiesOf(runtimeOf(a)).commit("set", { name: "q", policy: perKey }, {}),
-      "upgradePending",
-    );
-    await old.leave();
-    await world.advance(20_000);
     assertEquals(started.map(({ data }) => data), [3, 2]);
   });
 
-  it("is restored from a backup, but not at level 3", async () => {
+  it("is restored from a backup", async () => {
     const { members: [source] } = await clusterOf("a");
     await queue(source, "q", { perKey }).add(1);
     const backup = await new Response(source.backup()).blob();
-    const { members: [old] } = await clusterOf("a", { maxProtocol: 3 });
-    await assertRejects(() => old.restore(backup.stream()), Error, "protocol version 4");
     const { members: [target] } = await clusterOf("a");
     await target.restore(backup.stream());
     assertEquals(runtimeOf(target).state.queues[0].policy, perKey);

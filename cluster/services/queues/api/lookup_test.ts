@@ -2,7 +2,7 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { describe, it } from "node:test";
 import { SILENT } from "../../../../kit/logger.ts";
-import { assertRefused, clusterOf } from "../../../store/_harness.ts";
+import { clusterOf } from "../../../store/_harness.ts";
 import { UnrecoverableError } from "../../messaging.ts";
 import { queue } from "../../../../tests/support/callers.ts";
 import { decodeCommand, encodeCommand } from "../core/commands.ts";
@@ -59,11 +59,6 @@ describe("a queue's get", () => {
     await assertRejects(() => tasks.get(7), TypeError, "'id'");
     await assertRejects(() => tasks.get("x", { keys: "z" }), TypeError, "keys");
   });
-
-  it("waits for protocol level 5", async () => {
-    const { members: [a] } = await clusterOf("a", { maxProtocol: 4 });
-    await assertRefused(queue(a, "q").get("x"), "upgradePending");
-  });
 });
 
 describe("an UnrecoverableError", () => {
@@ -82,8 +77,8 @@ describe("an UnrecoverableError", () => {
     assertEquals(decoded.reports[0][5], true);
   });
 
-  for (const [options, attempts] of [[{}, 1], [{ thread: true }, 1], [{ maxProtocol: 4 }, 3]]) {
-    it(`fails its task after ${attempts} of 3 attempts with ${JSON.stringify(options)}`, async () => {
+  for (const options of [{}, { thread: true }]) {
+    it(`fails its task after 1 of 3 attempts with ${JSON.stringify(options)}`, async () => {
       const { world, members: [a, b] } = await clusterOf("ab", options);
       const errors = { plain: new UnrecoverableError("x"), subclass: new Bounced("x") };
       queue(b, "q").work(({ id }) => Promise.reject(errors[id] ?? new Error("x")));
@@ -94,7 +89,7 @@ describe("an UnrecoverableError", () => {
       const failed = await Array.fromAsync(queue(a, "q").failed());
       assertEquals(
         Object.fromEntries(failed.map((task) => [task.id, task.attempts])),
-        { ...Object.fromEntries(Object.keys(errors).map((id) => [id, attempts])), other: 3 },
+        { ...Object.fromEntries(Object.keys(errors).map((id) => [id, 1])), other: 3 },
       );
     });
   }

@@ -88,35 +88,27 @@ function throwing({ prototype }, name, matches, times = 1) {
 describe("a queue's command that throws in its leader", () => {
   const failNext = (matches) => throwing(PartitionQueues, "step", matches);
 
-  for (
-    const [maxProtocol, ofAdd, ofChange] of [[6, "full", false], [
-      7,
-      "leaderFailed",
-      "leaderFailed",
-    ]]
-  ) {
-    it(`changes nothing, and is reported as ${ofAdd} at level ${maxProtocol}`, async () => {
-      const { world, members: [a, b] } = await clusterOf("abc", { partitions: 1, maxProtocol });
-      const mail = queue(b, "q"), outcomes = [];
-      await mail.add(1, { id: "kept", key: "k" });
-      const calls = {
-        add: () => mail.add(2, { id: "new" }),
-        addBatch: () => mail.add(3),
-        remove: () => mail.remove("kept"),
-        retry: () => mail.retry("kept", { key: "k" }),
-      };
-      for (const [name, call] of Object.entries(calls)) {
-        using _ = failNext(({ type }) => type === name);
-        outcomes.push(
-          await call().catch(({ reason, outcome }) => outcome === "not-done" ? reason : outcome),
-        );
-      }
-      assertEquals(outcomes, [ofAdd, ofAdd, ofChange, ofChange]);
-      assertEquals(await mail.stats(), { ...EMPTY, waiting: 1 });
-      await world.advance(1_000);
-      assertMatch(a.health.reasons.join(), /a command of a queue failed on a/);
-    });
-  }
+  it("changes nothing, and is reported as leaderFailed", async () => {
+    const { world, members: [a, b] } = await clusterOf("abc", { partitions: 1 });
+    const mail = queue(b, "q"), outcomes = [];
+    await mail.add(1, { id: "kept", key: "k" });
+    const calls = {
+      add: () => mail.add(2, { id: "new" }),
+      addBatch: () => mail.add(3),
+      remove: () => mail.remove("kept"),
+      retry: () => mail.retry("kept", { key: "k" }),
+    };
+    for (const [name, call] of Object.entries(calls)) {
+      using _ = failNext(({ type }) => type === name);
+      outcomes.push(
+        await call().catch(({ reason, outcome }) => outcome === "not-done" ? reason : outcome),
+      );
+    }
+    assertEquals(outcomes, Array(4).fill("leaderFailed"));
+    assertEquals(await mail.stats(), { ...EMPTY, waiting: 1 });
+    await world.advance(1_000);
+    assertMatch(a.health.reasons.join(), /a command of a queue failed on a/);
+  });
 
   it("ends a task whose report it was, and names the cause", memberOnly("internals"), async () => {
     const { world, members: [a] } = await clusterOf("a", { partitions: 1 });

@@ -7,7 +7,7 @@ import { Cluster, gossip, memory } from "../../../mod.ts";
 import { assertRefused, clusterOf, range, usageOf } from "../../../store/_harness.ts";
 import { runtimeOf } from "../../../store/wal/_harness.ts";
 import { queue } from "../../../../tests/support/callers.ts";
-import { elapse, EMPTY, gated, keyLedBy } from "./_harness.ts";
+import { elapse, EMPTY, gated } from "./_harness.ts";
 
 const sorted = (numbers) => numbers.toSorted((a, b) => a - b);
 
@@ -354,18 +354,5 @@ describe("queue", () => {
     const loose = new Cluster({ coordination: gossip(), advertiseAddr: "127.0.0.1:1" });
     assertEquals(assertThrows(() => queue(loose, "q")).reason, "noAgreement");
     await loose.close();
-  });
-
-  it("waits for the upgrade at protocol level 1", async () => {
-    const { world, members: [a], join } = await clusterOf("a", { maxProtocol: 1 });
-    const b = await join("b", { maxProtocol: 2 });
-    const seen = [];
-    queue(b, "q").work(({ data }) => void seen.push(data));
-    await assertRefused(queue(b, "q").add(1), "upgradePending", "on a");
-    await a.leave();
-    await world.advance(5_000);
-    await queue(b, "q").add(2, { key: keyLedBy(b) });
-    await world.advance(100);
-    assertEquals(seen, [2]);
   });
 });

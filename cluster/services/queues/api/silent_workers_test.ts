@@ -6,11 +6,12 @@ import { announceExit } from "../../../coordination/exits.ts";
 import { clusterOf } from "../../../store/_harness.ts";
 import { runtimeOf } from "../../../store/wal/_harness.ts";
 import { queue } from "../../messaging.ts";
+import { sendCommand } from "../caller/send.ts";
 import { EMPTY, gated, keyLedBy } from "./_harness.ts";
 
 /** `b` runs two tasks, of which it leads one. `c` has an idle worker. */
-async function running(options = {}, memberOptions = {}) {
-  const { world, members: [a, b, c] } = await clusterOf("abc", memberOptions);
+async function running(options = {}) {
+  const { world, members: [a, b, c] } = await clusterOf("abc");
   const [first, second, tasks] = [gated(), gated(), queue(a, "q")];
   queue(b, "q").work(first.handler, { concurrency: 2, ...options });
   for (const leader of [a, b]) await tasks.add(1, { key: keyLedBy(leader), backoffMs: 0 });
@@ -63,33 +64,16 @@ describe("a member's worker that falls silent", () => {
     });
   }
 
-  it("aborts with its lease at level 3, where an older leader may not wait", async () => {
-    const { world, aborted } = await running({}, { maxProtocol: 3 });
-    world.split(["b"], ["a", "c"]);
-    await world.advance(3_000);
-    assertEquals(aborted(), [true, true]);
+  it("keeps them when only its connections close", async () => {
+    const { world, repeated } = await running({ stalledAfterMs: 8_000 });
+    world.crash("b");
+    await world.advance(10);
+    world.split(["a", "c"]);
+    await world.advance(8_000);
+    assertEquals(repeated(), []);
+    await world.advance(6_000);
+    assertEquals(repeated(), [2, 2]);
   });
-
-  it("aborts at level 3 when it resumes and cannot confirm its claims", async () => {
-    const { world, aborted, repeated } = await running({}, { maxProtocol: 3 });
-    world.pause("b", 4_000);
-    world.split(["b"], ["a", "c"]);
-    await world.advance(14_100);
-    assertEquals([repeated(), aborted()], [[], [true, true]]);
-  });
-
-  for (const maxProtocol of [3, 4]) {
-    it(`keeps them when only its connections close, at level ${maxProtocol}`, async () => {
-      const { world, repeated } = await running({ stalledAfterMs: 8_000 }, { maxProtocol });
-      world.crash("b");
-      await world.advance(10);
-      world.split(["a", "c"]);
-      await world.advance(8_000);
-      assertEquals(repeated(), []);
-      await world.advance(6_000);
-      assertEquals(repeated(), [2, 2]);
-    });
-  }
 
   it("loses them with its session when its port refuses connections", async () => {
     const { world, repeated } = await running();
@@ -118,11 +102,19 @@ describe("a member's worker that falls silent", () => {
     assertEquals(repeated(), [2, 2]);
   });
 
-  it("loses them with its session at protocol level 2", async () => {
-    const { world, aborted, repeated } = await running({}, { maxProtocol: 2 });
+  it("loses a claim that was stored without a lease with its session", async () => {
+    const { world, members: [a, b] } = await clusterOf("abc", { partitions: 1 });
+    const [tasks, { started, handler }] = [queue(a, "q"), gated()];
+    await tasks.add(1, { backoffMs: 0 });
+    const { session } = runtimeOf(b).local;
+    const claim = { type: "claim", queue: "q", session, id: 1, limit: 1 };
+    await Promise.all([sendCommand(runtimeOf(b), 0, claim), world.advance(100)]);
+    tasks.work(handler);
+    await world.advance(5_000);
+    assertEquals(started, []);
     world.pause("b", 5_000);
     await world.advance(5_001);
-    assertEquals([repeated(), aborted()], [[2, 2], [true, true]]);
+    assertEquals(started.map(({ attempt }) => attempt), [2]);
   });
 
   it("needs a valid stalledAfterMs", async () => {

@@ -3,7 +3,7 @@ import { assert, assertEquals } from "@std/assert";
 import { describe, it } from "node:test";
 import { clusterOf } from "../../../store/_harness.ts";
 import { queue } from "../../messaging.ts";
-import { elapse, EMPTY, gated } from "./_harness.ts";
+import { elapse, gated } from "./_harness.ts";
 
 /** Three members that hold the tasks, and workers that the test crashes. */
 async function setUp(options) {
@@ -100,13 +100,5 @@ describe("a task that kills its process", () => {
       await world.advance(1_000);
       assertEquals(started.map(({ data }) => data), ["endless", "held"]);
     }
-  });
-
-  it("uses up its neighbours' attempts at protocol level 3", async () => {
-    const { tasks, crashAll } = await setUp({ maxProtocol: 3 });
-    for (const id of "xy") await tasks.add(0, { id, attempts: 2, backoffMs: 0 });
-    await crashAll();
-    await crashAll();
-    assertEquals(await tasks.stats(), { ...EMPTY, failed: 2 });
   });
 });

@@ -12,8 +12,7 @@ export interface WorkOptions {
   readonly timeoutMs?: number | undefined;
   /**
    * How long this worker keeps its tasks while it is silent, because its event loop is blocked, its
-   * host is lost or the cluster is unavailable: 100 ms or more. Then their attempts fail. Needs
-   * protocol level 3, and on a member level 4 to outlast an outage.
+   * host is lost or the cluster is unavailable: 100 ms or more. Then their attempts fail.
    *
    * @default {30000}
    */

@@ -43,10 +43,7 @@ export class AddBatches {
     this.#context = context;
   }
 
-  /**
-   * Adds a task as part of a batch, and resolves once it is committed or refused. Batches need
-   * protocol level 3.
-   */
+  /** Adds a task as part of a batch, and resolves once it is committed or refused. */
   add(partition: number, add: Add, stats: CallStats, key?: string): Promise<AddRefusal | null> {
     if (this.#open !== undefined && !fits(this.#open, partition, add, key)) this.flush();
     if (this.#open === undefined) {

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { levelFor } from "../../../coordination/core/features.ts";
+import { MIN_PROTOCOL } from "../../../coordination/core/levels.ts";
 import { NO_STATE } from "../../../coordination/core/state.ts";
 import type { Logger } from "../../../../kit/logger.ts";
 import { wordOf } from "../../../../kit/pure/words.ts";
@@ -12,8 +12,7 @@ import { encodeValue, MAX_VALUE_LENGTH, NO_VALUE, type Readers } from "../../../
 import { jsonRule } from "../../../store/value_limits.ts";
 import { NOT_STORED } from "../core/records.ts";
 
-/** Queues need protocol level 2, at which members read all types. */
-const READERS: Readers = { state: { ...NO_STATE, level: levelFor("extendedValues") } };
+const READERS: Readers = { state: { ...NO_STATE, level: MIN_PROTOCOL } };
 const MAX_CAUSE_LENGTH = 300;
 
 /**

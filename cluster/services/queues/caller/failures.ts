@@ -53,7 +53,7 @@ export function thrownOf(error: string, details: string | undefined): Error {
 }
 
 /**
- * Decodes a failure's details. After a crash, or from an earlier release, there are none, and the
+ * Decodes a failure's details. After a crash, or in the record of an earlier release, there are none, and the
  * name and message are then taken from the summary.
  */
 function decode<T>(

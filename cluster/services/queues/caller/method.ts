@@ -29,7 +29,7 @@ export interface Watch {
    */
   readonly session: number;
   readonly version: number;
-  /** Further queues to watch. Releases up to 0.4.0 ignore them. */
+  /** Further queues to watch. */
   readonly others?: readonly (readonly [queue: string, version: number])[] | undefined;
 }
 
@@ -42,10 +42,7 @@ export const MAX_BATCHED_WATCHES = 128;
 export interface Ready {
   readonly version: number;
   readonly partitions: readonly (readonly [partition: number, backlog: Backlog])[];
-  /**
-   * The request's `others` that have ready tasks, by their position. It is absent if the leader has
-   * ignored `others`, as earlier releases do.
-   */
+  /** The request's `others` that have ready tasks, by their position. It is absent if the request had no such field. */
   readonly others?: readonly (readonly [position: number, partitions: Ready["partitions"]])[];
 }
 

@@ -1,4 +1,3 @@
-import { hasFeature } from "../../../coordination/core/features.ts";
 import type { RequestContext } from "../../../store/caller/member.ts";
 import { addBatchesOf } from "./add_batches.ts";
 import type { Add, Command, FailedPage, FoundTask, Query } from "../core/commands.ts";
@@ -38,8 +37,7 @@ export class QueueOperations {
     const stats = queueCountersOf(context).of(queue).adds;
     stats.count++;
     const isOrdered = key !== undefined || onDuplicate === "replace";
-    const isBatched = isGenerated && onDuplicate !== "replace" && signal === undefined &&
-      hasFeature(context.data, "addBatches");
+    const isBatched = isGenerated && onDuplicate !== "replace" && signal === undefined;
     const batches = addBatchesOf(context);
     const refusal =
       await (isBatched

@@ -5,21 +5,14 @@
  */
 import { appliedByLeaders } from "../../../coordination/applied.ts";
 import type { ConfigureQueue } from "../../../coordination/core/commands.ts";
-import { hasFeature, levelFor } from "../../../coordination/core/features.ts";
-import {
-  configuredQueue,
-  featureOfPolicy,
-  hasPolicy,
-  policyAt,
-} from "../../../coordination/core/reducer/queues.ts";
+import { levelOf, MIN_PROTOCOL } from "../../../coordination/core/levels.ts";
+import { configuredQueue, hasPolicy } from "../../../coordination/core/reducer/queues.ts";
 import type { QueuePolicy, QueueRecord, State } from "../../../coordination/core/state.ts";
 import { CALL_TIMEOUT_MS } from "../../../coordination/core/timing.ts";
 import { ClusterError } from "../../../coordination/errors.ts";
-import { levelOf, upgradePending } from "../../../coordination/protocol.ts";
 import type { CallOptions } from "../../../../kit/calls.ts";
 import { detached } from "../../../../kit/context.ts";
 import { pause, within } from "../../../../kit/scheduling/clock_waits.ts";
-import { warnOnce } from "../../../store/caller/arguments.ts";
 import { Declaration, Declarations, type PolicyHost } from "../../../store/caller/declarations.ts";
 import type { StoreContext } from "../../../store/caller/member.ts";
 import { reclaimerOf } from "../../../store/policies/reclaimer.ts";
@@ -34,6 +27,9 @@ const RETRY_MS = 250;
 
 type Change = Omit<ConfigureQueue, "type">;
 
+/** A handle may declare its policy before the member has a state, or while that is being migrated. */
+const hasStarted = (state: State): boolean => levelOf(state) >= MIN_PROTOCOL;
+
 /** The member's one instance. */
 export function policiesOf(context: StoreContext): Policies {
   return context.components.get(QUEUE_RECORDS, () => new Policies(context));
@@ -45,7 +41,7 @@ export class Policies {
   readonly #context: StoreContext;
   readonly #host: PolicyHost<QueuePolicy> = {
     commit: (declaration, previous) => this.#declare(declaration, previous),
-    holdsCalls: () => this.#holdsCalls(),
+    holdsCalls: () => true,
   };
   #records: State["queues"];
   #byName = new Map<string, QueueRecord>();
@@ -66,11 +62,9 @@ export class Policies {
     return this.#byName.get(queue);
   };
 
-  /** Resolves to the version of its declaration once every leader enforces a change. @throws {ClusterError} `upgradePending`, `tooLarge`, `noMajority`, `timeout` */
+  /** Resolves to the version of its declaration once every leader enforces a change. @throws {ClusterError} `tooLarge`, `noMajority`, `timeout` */
   async commit(action: string, change: Change, options: CallOptions): Promise<number> {
     const context = this.#context;
-    const feature = featureOfPolicy(change.policy);
-    if (!hasFeature(context.state, feature)) throw upgradePending(context.state, action, feature);
     return await this.#limited(action, options, async (signal) => {
       const version = await this.#propose(action, change, signal);
       await appliedByLeaders(context, signal);
@@ -83,16 +77,7 @@ export class Policies {
     return Object.assign(new Declaration(this.#host, queue, policy), { version, isInForce: true });
   }
 
-  #holdsCalls(): boolean {
-    if (hasFeature(this.#context.state, "queuePolicies")) return true;
-    warnOnce(
-      this.#context,
-      "queues run without their policies until all members support protocol version 3",
-    );
-    return false;
-  }
-
-  /** Commits a declaration as soon as the protocol level allows, however long an outage lasts. */
+  /** Commits a declaration once the member has started, however long an outage lasts. */
   async #declare(
     declaration: Declaration<QueuePolicy>,
     previous: Promise<void> | undefined,
@@ -100,7 +85,7 @@ export class Policies {
     const { state, logger, calls } = this.#context;
     const { name, policy, version: declaredVersion } = declaration;
     const change = { name, policy, declaredVersion };
-    const isCommitted = previous === undefined && hasFeature(state, featureOfPolicy(policy)) &&
+    const isCommitted = previous === undefined && hasStarted(state) &&
       configuredQueue(state, { type: "configureQueue", ...change }) === this.recordOf(name);
     if (isCommitted) return this.#versionOf(change, Math.max(state.version, declaredVersion));
     const ended = new AbortController();
@@ -121,14 +106,10 @@ export class Policies {
   async #apply(declaration: Declaration<QueuePolicy>, signal: AbortSignal): Promise<number> {
     const context = this.#context;
     const { name, policy, version: declaredVersion } = declaration;
-    await context.until((state) => hasFeature(state, "queuePolicies"), CONFIGURE, signal);
+    await context.until(hasStarted, CONFIGURE, signal);
     while (declaration.policy === policy) {
       try {
-        const supported = policyAt(levelOf(context.state), policy);
-        const change = { name, policy: supported, declaredVersion };
-        const version = await this.#propose(CONFIGURE, change, signal);
-        // The member may close first.
-        if (supported !== policy) this.#complete(declaration, policy, supported).catch(() => {});
+        const version = await this.#propose(CONFIGURE, { name, policy, declaredVersion }, signal);
         // One unreachable leader must not hold up the calls to all others.
         await within(
           context.clock,
@@ -142,22 +123,6 @@ export class Policies {
       }
     }
     return 0; // a later declaration has taken over
-  }
-
-  /** Declares a policy again after the upgrade that `ordered` needs, unless another has replaced it. */
-  async #complete(
-    declaration: Declaration<QueuePolicy>,
-    policy: QueuePolicy,
-    committed: QueuePolicy,
-  ): Promise<void> {
-    const level = levelFor("unorderedQueues");
-    warnOnce(
-      this.#context,
-      `the keys of queues stay ordered until all members support protocol version ${level}`,
-    );
-    await this.#context.until((state) => hasFeature(state, "unorderedQueues"), CONFIGURE);
-    const isInForce = hasPolicy(this.recordOf(declaration.name), committed);
-    if (isInForce && declaration.policy === policy) declaration.replace({ ...policy });
   }
 
   /** Resolves to the version of the change's declaration. */

@@ -3,8 +3,6 @@
  *
  * @module
  */
-import { type Feature, hasFeature } from "../../../coordination/core/features.ts";
-import { upgradePending } from "../../../coordination/protocol.ts";
 import type { CallOptions } from "../../../../kit/calls.ts";
 import { assertOptions } from "../../../../kit/pure/arguments.ts";
 import { restoring } from "../../../store/caller/failures.ts";
@@ -48,20 +46,12 @@ export function queuePolicyHandleOf(
   return policyHandleOf(host, QUEUES, queue, policyOf(options));
 }
 
-/**
- * Returns the member or client, and throws unless it has started, has the feature and is not being
- * restored.
- */
-export function servingContext(
-  host: Host,
-  action: string,
-  feature: Feature = "queues",
-): Caller {
+/** Returns the member or client, and throws unless it has started and is not being restored. */
+export function servingContext(host: Host, action: string): Caller {
   const context = host.running(action);
   if (context.state.partitions.length === 0) {
     throw new Error(`Cannot ${action} as the member must be started first`);
   }
-  if (!hasFeature(context.data, feature)) throw upgradePending(context.state, action, feature);
   if (context.state.restore !== undefined) throw restoring(action);
   return context;
 }
@@ -78,7 +68,7 @@ export function awaitOutcome(
   assertOptions(action, options, ["key", "signal"]);
   assertName(action, "'id'", id);
   if (options.key !== undefined) assertName(action, "'key'", options.key);
-  const context = servingContext(host, action, "queuePolicies");
+  const context = servingContext(host, action);
   const name = taskName(id, options.key);
   const task = { partition: host.partition(placementOf(name)), queue, name };
   const outcome = context.calls.run(
@@ -93,7 +83,7 @@ export function awaitOutcome(
  * Reads a task. If no key is given, it first looks for a task without a key, and then searches all
  * partitions for the id.
  */
-export async function findTask(
+async function findTask(
   host: Host,
   queue: string,
   id: string,
@@ -104,7 +94,7 @@ export async function findTask(
   const { key, signal } = options;
   assertName(action, "'id'", id);
   if (key !== undefined) assertName(action, "'key'", key);
-  const context = servingContext(host, action, "taskLookups");
+  const context = servingContext(host, action);
   const queues = context.connect(QUEUES);
   const deliver = <T>(result: Promise<T>) => delivered(host, context, result, signal);
   const read = (name: string) =>
@@ -178,16 +168,6 @@ export function queueClientOf<T, R = unknown>(
       assertName(ADD, "'id'", id);
       if (key !== undefined) assertName(ADD, "'key'", key);
       const { delayMs, attempts, backoffMs, priority, onDuplicate } = taskSettingsOf(options);
-      if (
-        !hasFeature(context.data, "taskOptions") && (priority || onDuplicate || value === undefined)
-      ) {
-        const what = priority
-          ? "with 'priority'"
-          : onDuplicate
-          ? "with 'onDuplicate'"
-          : "without data";
-        throw upgradePending(context.state, `${ADD} ${what}`, "taskOptions");
-      }
       const command = {
         type: "add",
         queue,

@@ -7,7 +7,7 @@ import type { CallOptions } from "../../../../kit/calls.ts";
 
 /**
  * The policy of a queue in the whole cluster. Naming any option replaces the whole policy, and naming
- * none leaves it as it is. It takes effect at protocol level 3.
+ * none leaves it as it is.
  */
 export interface QueueOptions {
   /** Limits for each `key`, over all workers. Tasks without a key have none. */
@@ -28,8 +28,7 @@ export interface KeyLimits {
   readonly rate?: { readonly limit: number; readonly windowMs: number } | undefined;
   /**
    * Whether the tasks of one key start in the order of their adds. With `false` the limits still hold,
-   * due tasks start by priority and then oldest first, and a delayed one blocks no other. That needs
-   * protocol level 4.
+   * due tasks start by priority and then oldest first, and a delayed one blocks no other.
    *
    * @example Limit a whole queue
    * ```ts
@@ -155,7 +154,7 @@ export interface FailedTask<T> {
 
 /**
  * The methods of a queue that need no worker. All reject with a `TypeError` or `RangeError` for a
- * wrong argument, and with the `ClusterError`s of a store, such as `noMajority` or `upgradePending`.
+ * wrong argument, and with the `ClusterError`s of a store, such as `noMajority`.
  */
 export interface QueueClient<T> {
   /** The name of the queue. */
@@ -196,7 +195,7 @@ export interface QueueClient<T> {
   remove(id: string, options?: TaskOptions): Promise<boolean>;
 }
 
-/** The results and the pause of a queue. They need protocol level 3, and reject as the methods of {@link QueueClient} do. */
+/** The results and the pause of a queue. They reject as the methods of {@link QueueClient} do. */
 export interface QueueControls<R> {
   /**
    * Waits until a task has ended, and resolves to what its handler returned, encoded as data is.

@@ -47,7 +47,7 @@ export class Heartbeats {
 
   async keepAlive(worker: HeartbeatSource): Promise<void> {
     const { signal } = worker;
-    while (!signal.aborted && !await this.#sendAlone(worker)) {
+    while (!signal.aborted && !await this.#send([worker])) {
       await pauseAtMost(this.#options.clock, INTERVAL_MS, signal);
     }
     if (signal.aborted) return;
@@ -67,36 +67,28 @@ export class Heartbeats {
     for (;;) {
       await pauseAtMost(this.#options.clock, INTERVAL_MS, signal);
       if (signal.aborted) return;
-      if (this.#workers.size > 1 && await this.#sendTogether()) continue;
-      await Promise.all(
-        [...this.#workers].map((worker) => this.#sendAlone(worker)),
-      );
+      await this.#send([...this.#workers]);
     }
   }
 
-  /**
-   * Sends one heartbeat for all workers, and returns whether that worked. A member of release 0.4.0
-   * or earlier rejects it, so the caller falls back to one for each.
-   */
-  async #sendTogether(): Promise<boolean> {
-    try {
-      const workers = [...this.#workers].map(({ identity }) => identity);
-      const leaders = this.#parse(await this.#options.send({ kind: "heartbeats", workers }));
-      for (const { received } of this.#workers) received(leaders);
-      return true;
-    } catch {
-      return false;
-    }
-  }
-
-  async #sendAlone({ identity, signal, received }: HeartbeatSource): Promise<boolean> {
+  /** Returns whether a member has responded. Only a single worker's heartbeat waits for its queue's policy. */
+  async #send(sources: readonly HeartbeatSource[]): Promise<boolean> {
     const { clock, logger, send } = this.#options;
+    const workers = sources.map(({ identity }) => identity);
     try {
-      received(this.#parse(await send({ kind: "heartbeat", ...identity })));
+      const leaders = this.#parse(
+        await send(
+          workers.length === 1
+            ? { kind: "heartbeat", ...workers[0]! }
+            : { kind: "heartbeats", workers },
+        ),
+      );
+      for (const { received } of sources) received(leaders);
       return true;
     } catch (error) {
-      if (!signal.aborted && this.#throttle.pass("heartbeat", clock.now()) !== undefined) {
-        logger.warn("no member serves this worker; trying again", { queue: identity.queue, error });
+      const queue = sources.find(({ signal }) => !signal.aborted)?.identity.queue;
+      if (queue !== undefined && this.#throttle.pass("heartbeat", clock.now()) !== undefined) {
+        logger.warn("no member serves this worker; trying again", { queue, error });
       }
       return false;
     }

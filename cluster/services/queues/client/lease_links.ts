@@ -40,7 +40,7 @@ export function leaseLinks(client: ServiceClient<QueueClientRequest>): LinkFacto
         : undefined;
       const declared = own?.version ? [own.policy, own.version] as const : undefined;
       const request = { kind: "command", partition, text, oldest, declared } as const;
-      // Members of release 0.7.0 and earlier would execute each copy of a claim.
+      // A claim whose response is lost is cancelled instead.
       const options = { timeoutMs, isSentOnce: command.type === "claim" };
       return (await leases.request({ type: "worker", request, order }, options)).value;
     });
@@ -81,8 +81,8 @@ export function leaseLinks(client: ServiceClient<QueueClientRequest>): LinkFacto
         });
         heartbeats.keepAlive({ identity: { queue, session }, signal, received }).catch(fail);
       },
-      nextClaim: () => ({ session, id: ++lastClaimId, survives: "outages" }),
-      // The relaying member counts only the reports that come alone, and may be of an earlier release.
+      nextClaim: () => ({ session, id: ++lastClaimId }),
+      // The relaying member counts only the reports that come alone.
       canReportInClaim: () => false,
       coverOf: () => 0,
       watch,

@@ -1,13 +1,11 @@
 import { within } from "../../../../kit/scheduling/clock_waits.ts";
 import { StoppedError } from "../../../../kit/stopped_error.ts";
 import type { ServiceClient } from "../../../member/client_service.ts";
-import { withFallback } from "../../../member/compat/fallback.ts";
 import { settingsOf, WORK, workerStarter } from "../api/handle.ts";
 import type { TaskHandler } from "../api/types.ts";
 import { QUEUES } from "../caller/endpoint.ts";
 import { queueClientOf, queuePolicyHandleOf } from "../caller/queue_calls.ts";
 import type { QueueOptions } from "../caller/types.ts";
-import { queueCalls } from "../compat/client_calls.ts";
 import type { QueueClientRequest } from "../protocol.ts";
 import { WORKERS } from "../worker/endpoint.ts";
 import { Workers } from "../worker/workers.ts";
@@ -24,8 +22,7 @@ export function openQueues(
 ): { queue<T, R>(name: string, options?: QueueOptions): ClientQueue<T, R> } {
   const { environment, host } = client;
   const workers = new Workers(environment, leaseLinks(client));
-  const queues = new ClientQueues(client);
-  client.provide(QUEUES, queues);
+  client.provide(QUEUES, new ClientQueues(client));
   client.provide(WORKERS, workers);
   const startWorker = workerStarter(host, "client");
   let isClosing = false;
@@ -41,7 +38,7 @@ export function openQueues(
       const policy = queuePolicyHandleOf(host, name, options);
       const handle = queueClientOf<T, R>(name, { ...host, policy });
       return Object.freeze<ClientQueue<T, R>>({
-        ...withFallback(client, handle, () => ({ ...handle, ...queueCalls(client, queues, name) })),
+        ...handle,
         work(handler, options = {}) {
           const settings = settingsOf(name, handler as TaskHandler<unknown>, options);
           if (isClosing) throw new StoppedError(WORK);

@@ -12,10 +12,8 @@ export function clientPoliciesOf(
     QUEUE_POLICIES,
     () =>
       client.policies.open<QueuePolicy>(({ name, policy, version: declaredVersion }, ifAbsent) => {
-        // An older member would drop the field silently, but refuses an unknown method.
-        const declare = policy.ordered === false ? "configureUnordered" : "configure";
         const call = {
-          method: ifAbsent ? "configureIfAbsent" : declare,
+          method: ifAbsent ? "configureIfAbsent" : "configure",
           policy,
           declaredVersion,
         } as const;

@@ -3,7 +3,6 @@ import { pause } from "../../../../kit/scheduling/clock_waits.ts";
 import type { QueuePolicy } from "../../../coordination/core/state.ts";
 import { isOutage } from "../../../coordination/errors.ts";
 import type { ServiceClient } from "../../../member/client_service.ts";
-import type { Served } from "../../../member/relay/protocol.ts";
 import type { TaskOutcome } from "../core/commands.ts";
 import { parseTaskName } from "../core/records.ts";
 import type { QueueEndpoint } from "../caller/local_endpoint.ts";
@@ -70,25 +69,17 @@ export class ClientQueues extends QueueOperations {
   }
 
   /** Makes a request after the queue's earlier adds and its policy, and decodes the result. */
-  async send<Value>(
-    queue: string,
+  async #call<Value>(
+    request: SafeRequest<QueueCallRequest>,
     { signal }: CallOptions,
-    request: () => Promise<Served>,
   ): Promise<Value> {
     this.afterAdds();
-    const { value } = await clientPoliciesOf(this.#caller).whenInForce(queue, { signal }, request);
-    return value === "" ? undefined as Value : JSON.parse(value);
-  }
-
-  #call<Value>(
-    request: SafeRequest<QueueCallRequest>,
-    options: CallOptions,
-  ): Promise<Value> {
-    const { signal } = options;
-    return this.send(
+    const send = () => this.#caller.session.request(request, { signal });
+    const { value } = await clientPoliciesOf(this.#caller).whenInForce(
       request.queue,
-      options,
-      () => this.#caller.session.request(request, { signal }),
+      { signal },
+      send,
     );
+    return value === "" ? undefined as Value : JSON.parse(value);
   }
 }

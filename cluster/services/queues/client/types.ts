@@ -6,7 +6,7 @@ import type { TaskHandler } from "../worker/task_handler.ts";
 export type ClientQueue<T, R = unknown> = QueueClient<T> & QueueControls<R> & {
   /**
    * Starts a worker in this process, which holds no data and only dials out. Its tasks keep running
-   * when it changes to another member. It takes tasks once the cluster is at protocol level 3.
+   * when it changes to another member.
    *
    * @example Usage
    * ```ts

@@ -86,30 +86,27 @@ describe("a client's worker", () => {
     assertEquals(counts(), [[0, 1_000]]);
   });
 
-  for (const isOld of [false, true]) {
-    it(`with many idle queues, ${isOld ? "works through an earlier release" : "sends few requests"}`, async () => {
-      const { world, members: [a] } = await clusterOf("ab");
-      const tasks = [];
-      const { work, link, relay } = workerAt(a, ({ data }) => void tasks.push(data));
-      let requests = 0;
-      link.send = (request) => {
-        requests++;
-        const kind = request.kind === "heartbeats" ? "unknown" : request.kind;
-        return relay.handle(isOld ? { ...request, kind, others: undefined } : request);
-      };
-      const workers = range(49).map((i) => work(`q${i}`));
-      await world.advance(10_000);
-      requests = 0;
-      await world.advance(10_000);
-      assert(isOld || requests <= 40, `${requests} requests`);
-      await workers[0].close();
-      await queue(a, "q48").add("task");
-      await world.advance(50);
-      assertEquals(tasks, ["task"]);
-      await world.advance(2_000);
-      assertEquals(localQueues(runtimeOf(a)).reduce((sum, { workers }) => sum + workers, 0), 49);
-    });
-  }
+  it("with many idle queues, sends few requests", async () => {
+    const { world, members: [a] } = await clusterOf("ab");
+    const tasks = [];
+    const { work, link, relay } = workerAt(a, ({ data }) => void tasks.push(data));
+    let requests = 0;
+    link.send = (request) => {
+      requests++;
+      return relay.handle(request);
+    };
+    const workers = range(49).map((i) => work(`q${i}`));
+    await world.advance(10_000);
+    requests = 0;
+    await world.advance(10_000);
+    assert(requests <= 40, `${requests} requests`);
+    await workers[0].close();
+    await queue(a, "q48").add("task");
+    await world.advance(50);
+    assertEquals(tasks, ["task"]);
+    await world.advance(2_000);
+    assertEquals(localQueues(runtimeOf(a)).reduce((sum, { workers }) => sum + workers, 0), 49);
+  });
 
   it("keeps a task for many leases, and through a crash of its leader", async () => {
     const { world, members: [a, b] } = await clusterOf("abc");
@@ -186,15 +183,6 @@ describe("a client's worker", () => {
     }, { concurrency: 4 });
     await world.advance(2_000);
     assertEquals([commandsAtStart.size, await queue(a, "q").stats()], [4, EMPTY]);
-  });
-
-  it("takes no task at protocol level 2", async () => {
-    const { world, members: [a] } = await clusterOf("a", { maxProtocol: 2 });
-    const { relay } = workerAt(a, () => {});
-    await queue(a, "q").add(1);
-    await world.advance(2_000);
-    assertEquals(await queue(a, "q").stats(), { ...EMPTY, waiting: 1 });
-    await assertRejects(() => relay.handle({ kind: "heartbeat" }), ClusterError, "level 3");
   });
 
   it("loses only the claim that it could not renew", async () => {

@@ -26,9 +26,6 @@ export class Partition {
     isFull: false,
     share: 0,
     budgetBytes: Infinity,
-    keepsDetails: true,
-    marksSuspects: true,
-    acceptsFinalReports: true,
   };
   readonly tokens: Map<string, number> = new Map();
   readonly failsOver: boolean;

@@ -48,8 +48,8 @@ export class ClaimExpiry {
   }
 
   /**
-   * Whether the holder has exited, or has been silent for the claim's whole lease. A claim of
-   * protocol level 2 has no lease, so it is abandoned as soon as its session ends.
+   * Whether the holder has exited, or has been silent for the claim's whole lease. A claim
+   * that was stored at protocol level 2 has no lease, so it is abandoned as soon as its session ends.
    */
   isAbandoned(claim: Claim, holder: HolderStatus): boolean {
     if (holder !== "silent") return holder === "exited";

@@ -3,23 +3,14 @@
  * its attempt because a leader may give the task to another worker.
  *
  * While a member holds the lease on its session, that covers all its claims and nothing is renewed.
- * Without this cover the member renews each claim, as a client always does. At protocol level 3 a
- * leader may mistake a closed connection for an exit. A member that loses its cover at that level
- * therefore aborts at once, unless its event loop was blocked, which earns it a grace period.
+ * Without this cover the member renews each claim, as a client always does.
  *
  * @module
  */
 import { assert } from "../../../../kit/pure/assert.ts";
-import { type Timing, timingOf, usableMs } from "../../../coordination/core/timing.ts";
+import { usableMs } from "../../../coordination/core/timing.ts";
 
 const RENEWALS_PER_LEASE = 10;
-
-/**
- * What a claim survives once no session covers it: nothing, a blocked event loop, or also a network
- * outage. For a member's claims these apply at protocol levels 2, 3 and 4. A client's claims always
- * survive outages.
- */
-export type Survival = "nothing" | "blocking" | "outages";
 
 /**
  * The lease that all tasks of one claim request share. Its times are those of a `LeaseTime`, so
@@ -27,7 +18,6 @@ export type Survival = "nothing" | "blocking" | "outages";
  */
 export interface ClaimLease {
   readonly session: number;
-  readonly survives: Survival;
   /** Leaders wait this long for a silent worker before they abandon its claims. */
   readonly lengthMs: number;
   /** The earliest time from which a leader may count the lease. The worker counts from here. */
@@ -47,14 +37,11 @@ export class ClaimLeases {
   readonly renewalIntervalMs: number;
   readonly #stalledAfterMs: number;
   readonly #marginMs: number;
-  readonly #timing: Timing;
   readonly #isClient: boolean;
-  #resumedMs = -Infinity;
 
   /** @param sessionLeaseMs The lease on a member's session. It is `Infinity` for a client. */
   constructor(stalledAfterMs: number, sessionLeaseMs: number) {
     assert(stalledAfterMs > 0 && sessionLeaseMs > 0, "leases have a length");
-    this.#timing = timingOf(sessionLeaseMs);
     this.#isClient = sessionLeaseMs === Infinity;
     this.#stalledAfterMs = stalledAfterMs;
     this.#marginMs = Math.ceil(stalledAfterMs / RENEWALS_PER_LEASE);
@@ -62,17 +49,12 @@ export class ClaimLeases {
   }
 
   /** Starts a lease. Call it when the claim request is sent, since no leader can start earlier. */
-  open(session: number, survives: Survival, nowMs: number): ClaimLease {
+  open(session: number, nowMs: number): ClaimLease {
     // An outage may begin just before a renewal is due. A claim that must outlast an outage of
     // `stalledAfterMs` therefore gets the time between two renewals on top.
-    const lengthMs = this.#stalledAfterMs + (survives === "outages" ? this.#marginMs : 0);
+    const lengthMs = this.#stalledAfterMs + this.#marginMs;
     const renewedMs = this.#isClient ? nowMs : -Infinity;
-    return { session, survives, lengthMs, startMs: nowMs, renewedMs };
-  }
-
-  /** Notes a timer that has fired so late that the event loop must have been blocked. */
-  timerFired(dueMs: number, nowMs: number): void {
-    if (nowMs - dueMs >= this.#timing.stallMs) this.#resumedMs = nowMs;
+    return { session, lengthMs, startMs: nowMs, renewedMs };
   }
 
   /**
@@ -94,11 +76,7 @@ export class ClaimLeases {
     if (cover === "exited") return 0;
     // Leaders start the lease when the session ends, which can be earlier than its cover promised.
     lease.startMs = cover > 0 ? nowMs + cover : Math.min(lease.startMs, nowMs);
-    if (cover > 0 || lease.survives === "nothing") return cover;
-    const endMs = lease.startMs + usableMs(lease.lengthMs);
-    if (lease.survives === "outages") return endMs - nowMs;
-    const graceEndMs = Math.max(this.#resumedMs, lease.renewedMs) + this.#timing.recoveryMs;
-    return Math.min(endMs, graceEndMs) - nowMs;
+    return cover > 0 ? cover : lease.startMs + usableMs(lease.lengthMs) - nowMs;
   }
 
   isRenewalDue(lease: ClaimLease, cover: SessionCover, nowMs: number): boolean {

@@ -50,7 +50,7 @@ describe("a leader's lease on a claim", () => {
     await fc.assert(
       fc.property(steps, (all) => {
         const [leader, worker] = [new ClaimExpiry(), new ClaimLeases(1_000, Infinity)];
-        const lease = worker.open(1, "outages", 0), claim = [1, 2, 7, lease.lengthMs];
+        const lease = worker.open(1, 0), claim = [1, 2, 7, lease.lengthMs];
         let nowMs = 0;
         for (const [elapsedMs, renewal] of all) {
           leader.advance(nowMs += elapsedMs, true);
@@ -68,41 +68,27 @@ describe("a worker's lease on a claim", () => {
   it("outlasts a member's own lease, counted from its expiry or its earlier end", () => {
     const leases = new ClaimLeases(30_000, 1_000);
     for (const [noticedMs, endMs] of [[5_000, 30_700], [200, 29_900]]) {
-      const lease = leases.open(1, "outages", 0);
+      const lease = leases.open(1, 0);
       leases.check(lease, 900, 100);
       assertEquals(noticedMs + leases.check(lease, 0, noticedMs), endMs);
     }
   });
 
-  it("ends at level 3 with a member's own lease, unless the member was blocked", () => {
+  it("lets a member start a task only under its session, and renew it only without", () => {
     const leases = new ClaimLeases(30_000, 1_000);
-    const lease = leases.open(1, "blocking", 0);
-    assertEquals([lease.lengthMs, leases.check(lease, 900, 100)], [30_000, 900]);
-    leases.timerFired(801, 1_000);
-    assert(leases.check(lease, 0, 1_000) <= 0);
-    leases.timerFired(800, 1_000);
-    assertEquals([0, "exited", 1].map((cover) => leases.admit({ ...lease }, cover, 1_000, 0)), [
-      false,
-      false,
-      true,
-    ]);
+    const lease = leases.open(1, 0);
     assertEquals(
-      [leases.check(lease, 0, 1_000), leases.check(leases.open(1, "nothing", 0), 0, 1_000)],
-      [4_000, 0],
+      [0, "exited", 1].map((cover) => leases.admit({ ...lease }, cover, 1_000, 0)),
+      [false, false, true],
     );
     assertEquals([0, 1].map((cover) => leases.isRenewalDue(lease, cover, 1_000)), [true, false]);
-    leases.timerFired(1_100, 27_000);
-    assertEquals(leases.check(lease, 0, 27_000), 1_000);
     leases.renewed(lease, 27_500);
-    assertEquals([leases.check(lease, 0, 28_500), leases.isRenewalDue(lease, 0, 28_500)], [
-      3_000,
-      true,
-    ]);
+    assertEquals([28_499, 28_500].map((ms) => leases.isRenewalDue(lease, 0, ms)), [false, true]);
   });
 
   it("lets a client start a task only with half of it left, and not behind a handler that blocked", () => {
     const leases = new ClaimLeases(1_000, Infinity);
-    const lease = leases.open(1, "outages", 10);
+    const lease = leases.open(1, 10);
     assertEquals(
       [[449, 99], [450, 0], [200, 100]].map((times) => leases.admit(lease, 0, ...times)),
       [true, false, false],

@@ -22,13 +22,13 @@ export const KEYED = 2;
 
 /**
  * A worker's statement of how an attempt ended. A `released` task waits again, and the attempt does
- * not count. Leaders of protocol 2 ignore `result` and `details`.
+ * not count.
  */
 export type Report =
   | readonly [name: string, token: number, outcome: "done", result?: string]
   | readonly [name: string, token: number, outcome: "released"]
   | readonly [name: string, token: number, outcome: "failed", error: string, details?: string]
-  /** This failure rules out further attempts. Below protocol level 5 it is an ordinary failure. */
+  /** This failure rules out further attempts. */
   | readonly [
     name: string,
     token: number,
@@ -62,7 +62,7 @@ export function lengthOfReport(report: Report): number {
 /** The result of an `add` that was refused. */
 export type AddRefusal = "tooMany" | "duplicate" | "full" | typeof LEADER_FAILED;
 
-/** From protocol level 7, this is the result of an `add`, `retry` or `remove` that has thrown in its leader. */
+/** The result of an `add`, `retry` or `remove` that has thrown in its leader. */
 export const LEADER_FAILED = "leaderFailed";
 
 interface AddSettings {
@@ -70,7 +70,6 @@ interface AddSettings {
   readonly delayMs: number;
   readonly attempts: number;
   readonly backoffMs: number;
-  /** This option needs protocol level 3. */
   readonly priority?: number | undefined;
 }
 
@@ -79,12 +78,11 @@ export interface Add extends AddSettings {
   readonly type: "add";
   readonly name: string;
   readonly data: string;
-  /** This option needs protocol level 3. */
   readonly onDuplicate?: "error" | "replace" | undefined;
 }
 
 /**
- * Adds several tasks with the same settings, from protocol level 3. If any is refused, the result
+ * Adds several tasks with the same settings. If any is refused, the result
  * lists a refusal or `null` for each.
  */
 export interface AddBatch extends AddSettings {
@@ -96,7 +94,7 @@ export interface AddBatch extends AddSettings {
 /**
  * Selects the tasks that a claim request accepts. With `ordinary` it takes no suspect. With
  * `suspect` it takes one, unless that must run alone. With `alone` the worker's process has
- * drained, and takes any suspect. Workers of earlier releases send no scope, and accept all tasks.
+ * drained, and takes any suspect.
  */
 export type ClaimScope = "ordinary" | "suspect" | "alone";
 
@@ -116,7 +114,7 @@ export type Command =
       readonly limit: number;
       readonly lease?: LeaseTerms | undefined;
       readonly scope?: ClaimScope | undefined;
-      /** These reports are applied before any task is claimed. They need protocol level 6. */
+      /** These reports are applied before any task is claimed. */
       readonly reports?: readonly Report[] | undefined;
     }
     | { readonly type: "report"; readonly reports: readonly Report[] }
@@ -138,7 +136,6 @@ export type Query =
   & (
     | { readonly type: "stats" }
     | { readonly type: "result"; readonly name: string }
-    /** This query needs protocol level 5. */
     | { readonly type: "get"; readonly name: string }
     | { readonly type: "failed"; readonly cursor: number }
     | { readonly type: "find"; readonly id: string }
@@ -157,8 +154,7 @@ export interface Renewal {
 /**
  * A leader's summary of the ready tasks of one queue in one partition. It describes only those of
  * the highest priority. An absent `priority` is 0, and absent `kinds` are {@link KEYLESS}. The
- * summary leaves suspects out unless there are `only` suspects, which it then describes, so that
- * workers of earlier releases still claim them.
+ * summary leaves suspects out unless there are `only` suspects, which it then describes.
  */
 export type Backlog = readonly [
   count: number,
@@ -201,7 +197,7 @@ export type FoundTask =
     readonly attempts: number;
     readonly maxAttempts: number;
     readonly addedMs: number;
-    /** The wall time at which a delayed task comes due. It is sent from protocol level 7. */
+    /** The wall time at which a delayed task comes due. */
     readonly dueMs?: number;
     readonly error?: string | undefined;
     readonly details?: string | undefined;

@@ -1,7 +1,7 @@
 /**
  * Handles an aborted command: one that has thrown in its leader, or whose writes were too large to
  * replicate. The leader itself repeats the command's reports in a smaller form, since workers
- * ignore the response to a report, and senders up to 0.5.0 know no such failure.
+ * ignore the response to a report.
  *
  * @module
  */
@@ -19,17 +19,12 @@ import { NOT_STORED } from "./records.ts";
 const TOO_LARGE = "it was too large to replicate";
 const THROWN = "its leader failed on it";
 
-/**
- * Returns the result that says that the command has changed nothing.
- *
- * @param reportsFailure Whether the command has thrown, and all members know {@link LEADER_FAILED}.
- */
-export function abortedResultOf(command: Command, reportsFailure: boolean): unknown {
-  // Senders of every release understand `full`, so it stands in for the real cause.
-  const refusal: AddRefusal = reportsFailure ? LEADER_FAILED : "full";
+/** Returns the result that says that the command has changed nothing. */
+export function abortedResultOf(command: Command, hasThrown: boolean): unknown {
+  const refusal: AddRefusal = hasThrown ? LEADER_FAILED : "full";
   if (command.type === "add") return refusal;
   if (command.type === "addBatch") return command.names.map(() => refusal);
-  if (reportsFailure && (command.type === "retry" || command.type === "remove")) return refusal;
+  if (hasThrown && (command.type === "retry" || command.type === "remove")) return refusal;
   return command.type === "claim" ? [[], [0, 0]] satisfies Claimed : false;
 }
 

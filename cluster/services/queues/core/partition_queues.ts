@@ -240,8 +240,7 @@ export class PartitionQueues {
     if (task?.claim === undefined || tokenOf(task.claim) !== token) return; // an earlier claim
     if (outcome === "failed") {
       const { 3: error, 4: details } = report;
-      const isFinal = isFinalReport(report) && step.acceptsFinalReports;
-      this.#fail(index, task, error, step, details, isFinal);
+      this.#fail(index, task, error, step, details, isFinalReport(report));
     } else if (outcome === "done") this.#complete(index, task, textOfReport(report), step);
     else this.#release(index, task);
   }
@@ -294,7 +293,7 @@ export class PartitionQueues {
   #crash(index: TaskIndex, task: Task, error: string, step: Step): void {
     const [, , , maxAttempts, backoffMs] = headerOf(this.#read(taskKey(index.queue, task.name))!);
     const isFinal = maxAttempts === 1 || task.suspicion === "alone";
-    if (isFinal || task.isReplaced || !step.marksSuspects) {
+    if (isFinal || task.isReplaced) {
       return this.#fail(index, task, error, step);
     }
     task.attempt = Math.min(task.attempt, maxAttempts - 1);
@@ -319,7 +318,7 @@ export class PartitionQueues {
     isFinal = false,
   ): void {
     if (task.isReplaced) return this.#runAgain(index, task);
-    const { wallMs, keepsDetails } = step;
+    const { wallMs } = step;
     const [, , , maxAttempts, backoffMs] = headerOf(this.#read(taskKey(index.queue, task.name))!);
     if (isFinal || task.attempt >= maxAttempts) {
       index.move(task, "failed", wallMs);
@@ -329,7 +328,7 @@ export class PartitionQueues {
       const fits = isWhole && !isAtMaxBytes(index, step) &&
         (details?.length ?? 0) <= MAX_DETAILS_LENGTH;
       error = isWhole ? error.slice(0, MAX_ERROR_LENGTH) : shortenedError(error, share);
-      this.#save(index, task, error, keepsDetails && fits ? details : undefined);
+      this.#save(index, task, error, fits ? details : undefined);
       this.#addedBytes += utf8Length(this.#writes.at(-1)![1] as string);
     } else this.#backOff(index, task, backoffMs, step);
   }

@@ -5,12 +5,6 @@ export interface Step {
   readonly wallMs: number;
   /** The bytes that the command's queue takes on this member. */
   readonly queueBytes: number;
-  /** Whether the details of errors are stored, as they are from protocol level 3. */
-  readonly keepsDetails: boolean;
-  /** Whether crashes make tasks suspects, as they do from protocol level 4. */
-  readonly marksSuspects: boolean;
-  /** Whether a report may rule out further attempts, as it may from protocol level 5. */
-  readonly acceptsFinalReports: boolean;
   /** Whether a member's memory budget refuses new tasks of the queue. */
   readonly isFull: boolean;
   /**

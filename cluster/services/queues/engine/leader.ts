@@ -5,7 +5,6 @@
  * @module
  */
 import { setMaxListeners } from "node:events";
-import { hasFeature } from "../../../coordination/core/features.ts";
 import type { State } from "../../../coordination/core/state.ts";
 import { isOutage } from "../../../coordination/errors.ts";
 import {
@@ -211,9 +210,6 @@ class Leader implements QueueLeader {
         const outcome = queues.step(command, {
           wallMs: Math.floor(wallMs),
           queueBytes: data.replicas.usage.bytesOfQueue(command.queue),
-          keepsDetails: hasFeature(data, "failureDetails"),
-          marksSuspects: hasFeature(data, "suspectTasks"),
-          acceptsFinalReports: hasFeature(data, "unrecoverableErrors"),
           isFull,
           share: this.#shareOf(led),
           budgetBytes: data.replicas.maxBytes,
@@ -263,8 +259,7 @@ class Leader implements QueueLeader {
         this.#context.tolerate("reporting a task", error)
       );
     }
-    const reportsFailure = hasThrown && hasFeature(this.#context.data, "commandFailures");
-    return JSON.stringify(abortedResultOf(command, reportsFailure));
+    return JSON.stringify(abortedResultOf(command, hasThrown));
   }
 
   /**

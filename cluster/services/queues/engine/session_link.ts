@@ -1,4 +1,3 @@
-import { hasFeature } from "../../../coordination/core/features.ts";
 import { memberOf, memberWithSession, type State } from "../../../coordination/core/state.ts";
 import { queueCountersOf } from "../caller/counters.ts";
 import { type Ready, WATCH, type Watch } from "../caller/method.ts";
@@ -22,8 +21,7 @@ export function sessionLink(context: StoreContext): LeaderLink {
     // A claim that was given up cannot run late: the member's next request makes leaders reject it.
     lateClaimMs: 0,
     get canClaim() {
-      const { state } = context;
-      return hasFeature(state, "queues") && state.restore === undefined && local.holdsLease &&
+      return context.state.restore === undefined && local.holdsLease &&
         !application?.blockedMs;
     },
     get leaders() {
@@ -35,16 +33,9 @@ export function sessionLink(context: StoreContext): LeaderLink {
       const { state, local: { session, member } } = context;
       const addr = memberOf(state, member)?.addr;
       firstSession = Math.min(firstSession, session);
-      const survives = hasFeature(state, "claimsSurviveOutages")
-        ? "outages"
-        : hasFeature(state, "claimLeases")
-        ? "blocking"
-        : "nothing";
-      return { session, id: ++lastClaimId, survives, addr };
+      return { session, id: ++lastClaimId, addr };
     },
-    canReportInClaim: (queue) =>
-      hasFeature(context.state, "claimsWithReports") &&
-      declarationOf(context, queue)?.isInForce !== false,
+    canReportInClaim: (queue) => declarationOf(context, queue)?.isInForce !== false,
     coverOf(session) {
       if (local.session === session && local.holdsLease) {
         return Math.max(0, local.leaseExpiresMs - clock.now());

@@ -4,7 +4,6 @@
  *
  * @module
  */
-import { hasFeature } from "../../../coordination/core/features.ts";
 import { MIN_CLIENT_SESSION } from "../../../coordination/core/sessions/client_sessions.ts";
 import { isQueuePolicy } from "../../../coordination/core/reducer/queues.ts";
 import type { QueuePolicy } from "../../../coordination/core/state.ts";
@@ -27,7 +26,7 @@ import { MAX_WATCH_MS } from "./watches.ts";
 import { leadersOf, sendWatch } from "./session_link.ts";
 
 const ACTION = "serve a client's worker";
-/** Leaders of releases up to 0.4.0 wait for a whole lease, which may outlast the client's stream. */
+/** A silent leader must not keep a watch beyond the timeout of the client's stream. */
 const WATCH_TIMEOUT_MS = MAX_WATCH_MS + 1_000;
 /** A worker counts in this member's metrics for this long after its heartbeat. */
 const PRESENCE_MS = 5_000;
@@ -91,12 +90,6 @@ export class WorkerRelay {
   /** @throws {TypeError | ClusterError} When the request is malformed; as a call to a store does. */
   async handle(request: RelayRequest, order?: RequestOrder): Promise<string> {
     const context = this.#context;
-    if (!hasFeature(context.data, "claimLeases")) {
-      throw new ClusterError(
-        "upgradePending",
-        `Cannot ${ACTION} as that needs protocol level 3: upgrade @ck/cluster on all members`,
-      );
-    }
     if (context.state.restore !== undefined) throw restoring(ACTION);
     if (request.kind === "command") return await this.#command(request, order) ?? "";
     if (request.kind === "watch") return await this.#watch(request);
@@ -175,7 +168,7 @@ export class WorkerRelay {
   }
 
   #policyOf(queue: string, declared: RelayedCommand["declared"]): CallSettings {
-    if (declared === undefined || !hasFeature(this.#context.state, "reclaimedPolicies")) return {};
+    if (declared === undefined) return {};
     const { 0: policy, 1: version } = Object(declared);
     if (!isQueuePolicy(policy) || !count(version)) throw malformed();
     return { policy: policiesOf(this.#context).relayed(queue, policy, version) };

@@ -68,7 +68,7 @@ export class Attempt {
   failed(thrown: unknown): Report {
     const failure = encodeFailure(thrown);
     if (!isUnrecoverable(thrown)) return [this.name, this.token, "failed", ...failure];
-    // Earlier releases refuse a final report without details, so it always gets some.
+    // A final report needs details.
     const [error, details = encodeFailure(new UnrecoverableError(error))[1]!] = failure;
     return [this.name, this.token, "failed", error, details, true];
   }

@@ -37,9 +37,9 @@ export class LeaseKeeper {
   }
 
   /** Starts the lease of a claim request. Call it when the request is sent. */
-  open({ session, survives }: Claimant): ClaimLease {
+  open({ session }: Claimant): ClaimLease {
     this.scheduleCheck();
-    return this.#core.open(session, survives, this.#now());
+    return this.#core.open(session, this.#now());
   }
 
   /** See {@link ClaimLeases.admit}. */
@@ -74,7 +74,6 @@ export class LeaseKeeper {
     const nowMs = this.#now();
     const due = new Map<number, [Attempt, ClaimLease][]>();
     let nextMs = Infinity;
-    this.#core.timerFired(this.#dueMs, nowMs);
     this.#dueMs = Infinity;
     this.#cancelCheck?.();
     for (const [lease, held] of Map.groupBy(this.#options.running, ([, lease]) => lease)) {

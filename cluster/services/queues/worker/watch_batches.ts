@@ -36,8 +36,7 @@ export class WatchBatches {
 
   /**
    * Watches a queue at one leader, and resolves once it has ready tasks there. It resolves to
-   * `null` after a failure, and in place of a repetition once `signal` has aborted. A leader of an
-   * earlier release can also make it resolve without tasks.
+   * `null` after a failure, and in place of a repetition once `signal` has aborted.
    */
   readonly watch = (watch: Watch, signal: AbortSignal): Promise<Ready | null> =>
     new Promise((resolve) => this.#request([{ watch, signal, resolve }]));
@@ -54,10 +53,7 @@ export class WatchBatches {
     others: Watch["others"] = batch.slice(1).map(({ watch }) => [watch.queue, watch.version]),
   ): Promise<void> {
     const ready = await this.#send({ ...batch[0]!.watch, others });
-    if (ready?.others === undefined) {
-      // The request has failed, or an earlier release has ignored all but its first queue.
-      return batch.forEach(({ resolve }, i) => resolve(i === 0 ? ready : null));
-    }
+    if (ready === null) return batch.forEach(({ resolve }) => resolve(null));
     const partitionsOf = new Map(ready.others);
     const isQuiet = partitionsOf.size === 0 && ready.partitions.length === 0;
     if (isQuiet && batch.length === MAX_BATCHED_WATCHES && !batch.some(isAborted)) {

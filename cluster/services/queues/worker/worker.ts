@@ -206,7 +206,7 @@ export class TaskWorker {
     const host = this.#host;
     const { clock } = host;
     const claimant = host.link.nextClaim();
-    const { session, id, survives, addr } = claimant;
+    const { session, id, addr } = claimant;
     const claim = { id, slots: limit, sentMs: clock.now() };
     this.#claims.set(partition, claim);
     this.#claimedSlots += limit;
@@ -219,7 +219,7 @@ export class TaskWorker {
       session,
       id,
       limit,
-      lease: survives === "nothing" ? undefined : terms,
+      lease: terms,
       scope: permit?.scope ?? "ordinary",
     } as const;
     try {

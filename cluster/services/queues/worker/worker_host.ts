@@ -4,7 +4,7 @@
  * @module
  */
 import type { MemberContext } from "../../../coordination/member_context.ts";
-import type { SessionCover, Survival } from "../core/claim_leases.ts";
+import type { SessionCover } from "../core/claim_leases.ts";
 import type { Command, Renewal, Report } from "../core/commands.ts";
 import type { Isolation } from "../core/isolation.ts";
 import type { QueueCounters } from "../caller/counters.ts";
@@ -19,7 +19,6 @@ export type WorkerCommand =
 export interface Claimant {
   readonly session: number;
   readonly id: number;
-  readonly survives: Survival;
   /** The address of a member, at which leaders can check that it still runs. A client has none. */
   readonly addr?: string | undefined;
 }
@@ -64,7 +63,7 @@ export interface LeaderLink {
   /** Returns a queue's counters. A client has none, since the member that relays for it counts. */
   countersOf?(queue: string): QueueCounters;
   nextClaim(): Claimant;
-  /** Whether reports may travel in a claim: leaders must accept that, and no policy may delay the claim. */
+  /** Whether reports may travel in a claim: no policy may delay the claim. */
   canReportInClaim(queue: string): boolean;
   coverOf(session: number): SessionCover;
   /** See `WatchBatches.watch`. */
