@@ -21,7 +21,6 @@ export class ClientPolicies {
   readonly stores: Declarations<DeclaredPolicy> = new Declarations({
     commit: (declaration, previous) => this.#commitStore(declaration, previous),
     merge: withEarlierLimits,
-    holdsCalls: () => true,
   });
   readonly #session: Pick<Session, "request">;
   readonly #order: ClientOrder;
@@ -44,7 +43,7 @@ export class ClientPolicies {
     return this.#kinds.keys().some((kind) => kind !== this.stores && kind.all.size > 0);
   }
 
-  /** Creates the declarations of a service, whose calls always wait for them. */
+  /** Creates the declarations of a service. */
   open<Policy>(
     requestOf: (declaration: Declaration<Policy>, ifAbsent: boolean) => Request,
   ): Declarations<Policy> {
@@ -53,7 +52,6 @@ export class ClientPolicies {
         if (previous !== undefined) await previous;
         return await this.#commit(declaration, requestOf(declaration, declaration.version > 0));
       },
-      holdsCalls: () => true,
     });
     this.#kinds.set(declarations, requestOf);
     return declarations;

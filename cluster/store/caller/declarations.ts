@@ -39,8 +39,6 @@ export interface PolicyHost<Policy> {
    * @param previous The unfinished commit of the policy that this one replaces. It never rejects.
    */
   commit(declaration: Declaration<Policy>, previous: Promise<void> | undefined): Promise<number>;
-  /** Whether calls wait for a commit. They do not while the protocol level may delay it without end. */
-  holdsCalls(): boolean;
   /** Completes a policy that replaces only a part of the earlier one. */
   merge?(policy: Policy, earlier: Policy): Policy;
 }
@@ -86,7 +84,7 @@ export class Declaration<Policy = unknown> {
 
   /** Returns whether a call must wait. If so, `resume` is called when the commit has ended. */
   holds(call: object, resume: Resume): boolean {
-    if (this.isInForce || !this.#host.holdsCalls()) return false;
+    if (this.isInForce) return false;
     this.waiting.set(call, resume);
     this.retry();
     return true;

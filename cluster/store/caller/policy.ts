@@ -41,7 +41,6 @@ export function storePoliciesOf(context: StoreContext): Declarations<DeclaredPol
     new Declarations({
       commit: ({ name, policy, version }) =>
         detached(() => commitPolicy(context, name, policy, { declaredVersion: version })),
-      holdsCalls: () => true,
       merge: withEarlierLimits,
     }));
 }

@@ -59,7 +59,7 @@ async function sendSurvey(
   return await requests.run(partitions[0]!, survey, { signal }, (result) => result as Survey);
 }
 
-export async function joined(
+async function joined(
   context: RequestContext,
   parts: readonly Promise<Listing>[],
 ): Promise<Listing> {
@@ -161,7 +161,7 @@ export async function* listEntries(
 }
 
 /** The partitions of a group that need a `clear`. The others count as cleared. */
-export async function partitionsToClear(
+async function partitionsToClear(
   context: RequestContext,
   group: LeaderGroup,
   prefix: string,

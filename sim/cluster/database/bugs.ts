@@ -149,9 +149,9 @@ export const databaseBugs: readonly ClusterBug[] = [
       search: "this.pendingPolicies.size > 0",
       replace: "false",
     }, {
-      file: "cluster/store/caller/policy.ts",
-      search: "holdsCalls: () => true",
-      replace: "holdsCalls: () => false",
+      file: "cluster/store/caller/declarations.ts",
+      search: "if (this.isInForce) return false;",
+      replace: "if (this.isInForce || this.#host.merge) return false;",
     }],
   },
   // Locks and singletons

@@ -26,11 +26,15 @@ export const scenario: Scenario = {
       "A member that has crashed keeps its claims for stalledAfterMs.",
       [RECOVERY, '? "exited" : "silent"', '? "silent" : "silent"'],
     ),
-    bug("outage-aborts-tasks", "A member aborts its tasks when its lease expires.", [
-      LEASES,
-      "return cover > 0 ? cover",
-      "return cover > 0 || !this.#isClient ? cover",
-    ]),
+    bug(
+      "blocked-worker-aborts",
+      "A member whose lease has expired aborts its tasks without trying to confirm them.",
+      [
+        LEASES,
+        "return cover > 0 ? cover",
+        "return cover > 0 || !this.#isClient ? cover",
+      ],
+    ),
     bug("suspects-run-together", "A worker claims suspects like other tasks.", [
       "cluster/services/queues/core/task.ts",
       'this.suspicion !== undefined && this.suspicion !== "noted"',

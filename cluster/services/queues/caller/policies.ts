@@ -41,7 +41,6 @@ export class Policies {
   readonly #context: StoreContext;
   readonly #host: PolicyHost<QueuePolicy> = {
     commit: (declaration, previous) => this.#declare(declaration, previous),
-    holdsCalls: () => true,
   };
   #records: State["queues"];
   #byName = new Map<string, QueueRecord>();
