@@ -59,8 +59,8 @@ export const clientDeployBugs: readonly ClusterBug[] = [
   ...tripping("a subscriber missed", [
     bug("clients-not-dismissed", "A member closes without asking its clients to move.", [
       "cluster/member/relay/followers.ts",
-      "if (!hasOther ||",
-      "if (clock ||",
+      "if (!hasOther)",
+      "if (clock)",
     ]),
   ]),
   ...tripping("twice", [
