@@ -16,7 +16,6 @@ import { releaseInput } from "./terminal.ts";
 
 /** A verified backup. */
 export interface BackupInput {
-  /** Reads it without gzip, which older members do not recognize. */
   readonly read: ReadChunk;
   close(): Promise<void>;
 }
@@ -37,7 +36,7 @@ export async function openInput(path: string): Promise<BackupInput> {
       copy = await temporaryFile().catch(cannotCopy);
       await verify(copying(read, copy));
     }
-    return { read: gunzipIfNeeded(readerOf(copy ?? source!, 0)), close };
+    return { read: readerOf(copy ?? source!, 0), close };
   } catch (error) {
     await close();
     if (error instanceof Failure) throw error;

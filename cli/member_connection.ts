@@ -149,7 +149,7 @@ export class Operator {
     return (await Array.fromAsync(this.results<T>(request)))[0]!;
   }
 
-  /** Executes an admin operation. Where there is no handshake, as at an `api()` without `routes()` or an older member, it sends the secret over HTTP, unless encryption is required. */
+  /** Executes an admin operation. Where there is no handshake, as at an `api()` without `routes()`, it sends the secret over HTTP, unless encryption is required. */
   async executeOrPost(path: string, body: object): Promise<void> {
     try {
       await this.result({ type: "admin", path, body });

@@ -86,7 +86,7 @@ export interface Dead {
   readonly node: string;
   /** The reporting node. */
   readonly from: string;
-  /** The generation that leaves. ckit and releases before 0.8.0 skip it, and drop it when they relay the message. */
+  /** The generation that leaves. ckit skips it, and drops it when it relays the message. */
   readonly generation?: number;
 }
 
@@ -171,9 +171,9 @@ export interface StateMessage {
   readonly newState: number;
   /** Lamport time, uint64. */
   readonly time: bigint;
-  /** An extension, which ckit and releases before 0.5.0 skip, and drop when they relay the message. */
+  /** An extension, which ckit skips, and drops when it relays the message. */
   readonly tags?: DeclaredTags;
-  /** Identifies the node's sharder, uint32. ckit and releases before 0.7.0 skip and drop it. */
+  /** Identifies the node's sharder, uint32. ckit skips and drops it. */
   readonly fingerprint?: number;
 }
 

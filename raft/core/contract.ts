@@ -59,8 +59,6 @@ export type RaftInput =
     readonly type: "propose";
     readonly proposal: number;
     readonly commands: readonly Uint8Array[];
-    /** @deprecated Accepted, without effect. */
-    readonly askers?: readonly NodeId[];
   }
   /**
    * Changes the configuration, provided that the latest one is at `expectedConfigIndex` if that is

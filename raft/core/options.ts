@@ -73,11 +73,6 @@ export interface RaftOptions {
   /** Maximum in-flight bytes; one message may exceed it. 1 or more. @default {4194304} */
   readonly maxInflightBytes?: number;
   /**
-   * @deprecated Accepted, without effect.
-   * @default {0}
-   */
-  readonly thriftyMs?: number;
-  /**
    * Maximum bytes of unapplied commands on the leader. A single batch may exceed it. 1 or more.
    *
    * @default {67108864}
@@ -121,7 +116,6 @@ export const defaultRaftSettings: RaftSettings = Object.freeze({
   maxAppendEntries: 4096,
   maxInflightMessages: 4,
   maxInflightBytes: 4 * 1024 * 1024,
-  thriftyMs: 0,
   maxUncommittedBytes: 64 * 1024 * 1024,
   maxApplyingBytes: 4 * 1024 * 1024,
   maxPendingReads: 65_536,

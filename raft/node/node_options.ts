@@ -140,12 +140,6 @@ export interface RaftNodeOptions<Result = unknown> extends SecretOptions {
    * @default {0}
    */
   readonly lingerMs?: number;
-  /**
-   * @deprecated Accepted, without effect: entries are sent to all members at once.
-   *
-   * @default {0}
-   */
-  readonly thriftyMs?: number;
   /** Maximum pending reads; more fail as overloaded. @default {65536} */
   readonly maxPendingReads?: number;
   /** Applied entries that trigger a snapshot and compaction. @default {65536} */
@@ -275,7 +269,6 @@ const OTHERS = [
   "forwardProposals",
   "leaseReads",
   "maxClockDrift",
-  "thriftyMs",
   "transportLimits",
   "clock",
   "random",

@@ -122,11 +122,20 @@ function arityOf({ params = [] }: Signature): number {
     .length;
 }
 
-/** Describes each change that can break a program written against `released`. */
+/** The names that were removed on purpose. The changelog gives the upgrade step of each. */
+const INTENDED_REMOVALS: ReadonlySet<string> = new Set([
+  "./raft RaftCoreInit.thriftyMs",
+  "./raft RaftInput.askers",
+  "./raft RaftNodeOptions.thriftyMs",
+  "./raft RaftOptions.thriftyMs",
+]);
+
+/** Describes each unintended change that can break a program written against `released`. */
 export function breakingChanges(released: Surface, current: Surface): readonly string[] {
   // The tasks of benchmarks are no released interface.
   const changes = Object.keys(released)
     .filter((name) => !(name in current) && !name.startsWith("deno task bench:"))
+    .filter((name) => !INTENDED_REMOVALS.has(name))
     .map((name) => `${name} was removed`);
   for (const [name, required] of Object.entries(current)) {
     const before = released[name];

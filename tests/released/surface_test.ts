@@ -64,3 +64,10 @@ describe("a removed task", () => {
     ]);
   });
 });
+
+describe("an intended removal", () => {
+  it("excuses only its exact name", () => {
+    const released = { "./raft RaftOptions.thriftyMs": 0, "./raft RaftOptions.thrifty": 0 };
+    assertEquals(breakingChanges(released, {}), ["./raft RaftOptions.thrifty was removed"]);
+  });
+});

@@ -27,7 +27,7 @@ import {
   type TransportHandlers,
   UnreachableError,
 } from "../transport.ts";
-import { PREFACE, RAW_PREFACE } from "./sniff.ts";
+import { PREFACE } from "./sniff.ts";
 import { SocketConn } from "./socket_conn.ts";
 import { inheritRouteGuard } from "../secure/route_guard.ts";
 
@@ -66,9 +66,9 @@ export class DirectStreams {
     if (this.#handlers === undefined || this.#accepted.size >= MAX_ACCEPTED) return conn.abort();
     this.#accepted.add(socket.on("close", () => this.#accepted.delete(socket)));
     conn.setReadDeadline(HANDSHAKE_TIMEOUT_MS);
-    readPreface(conn, [PREFACE, RAW_PREFACE]).then((preface) => {
-      socket.write(preface);
-      if (preface === PREFACE) conn.useRecords();
+    readPreface(conn).then(() => {
+      socket.write(PREFACE);
+      conn.useRecords();
       handOver(conn, this.#handlers);
     }).catch(() => conn.abort());
   };
@@ -121,7 +121,7 @@ export class DirectStreams {
     return nowMs - sinceMs < FALLBACK_MS;
   }
 
-  async #dial(to: string, scope: DialScope, preface: Uint8Array = PREFACE): Promise<Conn> {
+  async #dial(to: string, scope: DialScope): Promise<Conn> {
     const { signal, release } = scope;
     const socket = (await connectorFor(this.#tls))(to, this.#tls?.certificates?.() ?? this.#tls);
     if (this.#keepAlive !== undefined) socket.on("close", this.#keepAlive.add(socket));
@@ -133,10 +133,10 @@ export class DirectStreams {
     socket.once(this.#tls === undefined ? "connect" : "secureConnect", () => {
       connectedMs = performance.now();
       conn.setReadDeadline(HANDSHAKE_TIMEOUT_MS);
-      socket.setNoDelay(true).write(preface);
+      socket.setNoDelay(true).write(PREFACE);
     });
     try {
-      await readPreface(conn, [preface]);
+      await readPreface(conn);
     } catch (error) {
       conn.abort();
       if (connectedMs === undefined) {
@@ -151,26 +151,24 @@ export class DirectStreams {
         (signal.aborted && performance.now() - connectedMs >= HANDSHAKE_TIMEOUT_MS / 2);
       if (isSilent && this.#isPaused(to)) throw timeoutError(to, HANDSHAKE_TIMEOUT_MS);
       if (isSilent) this.#fallbackUntilMs.set(to, performance.now() + FALLBACK_MS);
-      const mayBeOlder = preface === PREFACE && error instanceof ConnResetError;
-      if (mayBeOlder && !signal.aborted) return await this.#dial(to, scope, RAW_PREFACE);
       throw error;
     }
     trimOldest(this.#silentSinceMs.set(to, Infinity), MAX_ACCEPTED);
     socket.on("close", release);
-    if (preface === PREFACE) conn.useRecords(this.#liveness);
+    conn.useRecords(this.#liveness);
     return conn;
   }
 }
 
-/** Reads one of these prefaces. Neither end sends more before the client has read the echo. */
-async function readPreface(conn: Conn, prefaces: readonly Uint8Array[]): Promise<Uint8Array> {
+/** Reads the preface. Neither end sends more before the client has read the echo. */
+async function readPreface(conn: Conn): Promise<void> {
   for (let at = 0; at < PREFACE.length;) {
     const bytes = await conn.read();
     if (bytes === undefined) throw new ConnResetError("The peer ended the stream in its preface");
-    prefaces = prefaces.filter((preface) => bytes.every((byte, i) => byte === preface[at + i]));
-    if (prefaces.length === 0) throw new Error("The peer has no direct streams");
+    if (bytes.some((byte, i) => byte !== PREFACE[at + i])) {
+      throw new Error("The peer has no direct streams");
+    }
     at += bytes.length;
   }
   conn.setReadDeadline(undefined);
-  return prefaces[0]!;
 }

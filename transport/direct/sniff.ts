@@ -2,10 +2,6 @@ import type { Socket } from "node:net";
 
 /** The first bytes of a direct stream, which the server echoes. An HTTP server rejects them at once. */
 export const PREFACE: Uint8Array = new TextEncoder().encode("\0ck1 direct record stream\r\n\r\n");
-/** Releases up to 0.3.0 know only this preface, of the same length. Its stream has no records, and so no pings. */
-export const RAW_PREFACE: Uint8Array = new TextEncoder().encode(
-  "\0ck1 direct member stream\r\n\r\n",
-);
 const SNIFFED_BYTES = 4;
 const SNIFF_TIMEOUT_MS = 10_000;
 

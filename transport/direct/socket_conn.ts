@@ -73,7 +73,7 @@ export class SocketConn implements ConsumableConn {
     }
     this.#watch?.sent();
     this.#ack?.sent();
-    const hasRoom = this.#records ? this.#writeRecords(bytes) : this.#socket.write(bytes);
+    const hasRoom = this.#writeRecords(bytes);
     return hasRoom ? WRITTEN : (this.#drained ??= Promise.withResolvers()).promise;
   }
 

@@ -21,7 +21,7 @@ const OPTIONS = {
 };
 
 /** The virtual time until a connection ends whose sockets go silent, while its peer runs. */
-async function lifetimeMs({ writtenBytes, headers = `${SEQUENCE_HEADER}: 0\r\n` }) {
+async function lifetimeMs({ writtenBytes }) {
   const clock = new VirtualClock();
   const sockets = [];
   const connect = () => {
@@ -34,7 +34,8 @@ async function lifetimeMs({ writtenBytes, headers = `${SEQUENCE_HEADER}: 0\r\n` 
   const liveness = new LivenessMonitor(clock, () => Promise.resolve({ roundTripMs: 1 }));
   const client = new Http1Client(OPTIONS, {}, new SocketPool(OPTIONS, connect, liveness));
   const dialling = client.dial("a:1", { signal: new AbortController().signal, release() {} });
-  const head = `HTTP/1.1 200 OK\r\ntransfer-encoding: chunked\r\n${ID_HEADER}: 1\r\n${headers}\r\n`;
+  const head =
+    `HTTP/1.1 200 OK\r\ntransfer-encoding: chunked\r\n${ID_HEADER}: 1\r\n${SEQUENCE_HEADER}: 0\r\n\r\n`;
   sockets[0].emit("data", Buffer.from(head));
   const conn = await dialling;
   const startMs = clock.now();
@@ -54,7 +55,6 @@ describe("a silent HTTP/1.1 response", () => {
     const [when, options] of Object.entries({
       "nothing was written": { writtenBytes: 0 },
       "a large upload may be buffered": { writtenBytes: BULK_BYTES },
-      "the acceptor is of release 0.3.0": { writtenBytes: 9, headers: "" },
     })
   ) {
     it(`waits for the heartbeat if ${when}`, async () => {

@@ -17,11 +17,9 @@ import {
   ID_HEADER,
   OPEN_PATH,
   PACKETS_PATH,
-  SEQUENCE_HEADER,
   SHORT_HOLD_MS,
 } from "./protocol.ts";
 import { trimOldest } from "../../kit/pure/trim_oldest.ts";
-import { CONTENT_TYPE } from "../http2/protocol.ts";
 import { Downloader } from "./downloader.ts";
 import { RecordConn } from "./record_conn.ts";
 import { SocketPool } from "./socket_pool.ts";
@@ -36,8 +34,6 @@ export class Http1Client {
   readonly #options: ResolvedHttp2Options;
   readonly #counters: Counters;
   readonly #pool: SocketPool;
-  /** The peers that accept packets only with ckit's type, as release 0.3.0 does. */
-  readonly #packetTypes = new Map<string, string>();
   readonly #consumedUntilMs = new Map<string, number>();
 
   static async create(
@@ -62,20 +58,11 @@ export class Http1Client {
   }
 
   /** Posts framed packets. Resolves to the status, or to 0 if there is none. */
-  async send(to: string, body: Uint8Array): Promise<number> {
-    const type = this.#packetTypes.get(to) ?? BODY_TYPE;
-    const status = await this.#sendAs(type, to, body);
-    if (status !== 200) this.#packetTypes.delete(to);
-    if (status !== 400 || type !== BODY_TYPE) return status;
-    trimOldest(this.#packetTypes.set(to, CONTENT_TYPE), MAX_PEERS);
-    return await this.#sendAs(CONTENT_TYPE, to, body);
-  }
-
-  #sendAs(contentType: string, to: string, body: Uint8Array): Promise<number> {
+  send(to: string, body: Uint8Array): Promise<number> {
     return new Promise<number>((resolve) =>
       this.#pool.post(to, {
         path: PACKETS_PATH,
-        contentType,
+        contentType: BODY_TYPE,
         chunks: [body],
         length: body.length,
         timeoutMs: this.#options.packetTimeoutMs,
@@ -127,7 +114,6 @@ export class Http1Client {
           resolve(conn);
           downloader = new Downloader(response, {
             id,
-            rollsOver: headers.has(SEQUENCE_HEADER),
             timeoutMs: silenceMs,
             post: (request) => this.#pool.post(to, request),
             onData: (bytes) => {

@@ -10,8 +10,6 @@ const LARGE_CHUNK_WEIGHT = 1 / 16;
 /** Options of {@link Downloader}. */
 export interface DownloaderOptions {
   readonly id: string;
-  /** Whether the acceptor has offered rollover. */
-  readonly rollsOver: boolean;
   readonly timeoutMs: number;
   readonly post: (request: PostOptions) => Post;
   readonly onData: (bytes: Uint8Array) => void;
@@ -47,7 +45,7 @@ export class Downloader {
   receive(bytes: Uint8Array): void {
     this.#options.onData(bytes);
     this.#chunks += bytes.length < LARGE_CHUNK_BYTES ? 1 : LARGE_CHUNK_WEIGHT;
-    if (this.#chunks < ROLLOVER_CHUNKS || !this.#options.rollsOver) return;
+    if (this.#chunks < ROLLOVER_CHUNKS) return;
     if (this.#next === undefined && !this.#isClosed) this.#requestNext();
   }
 
@@ -64,9 +62,9 @@ export class Downloader {
     if (next.isComplete) this.end(200);
   }
 
-  /** Records that the acceptor owes an acknowledgement. One without rollover sends none. */
+  /** Records that the acceptor owes an acknowledgement. */
   expectAck(): void {
-    if (this.#options.rollsOver) this.#current.expectData();
+    this.#current.expectData();
   }
 
   close(): void {

@@ -1,15 +1,14 @@
 // @ts-nocheck: test code
-import { assert, assertEquals } from "@std/assert";
+import { assertEquals } from "@std/assert";
 import { describe, it } from "node:test";
 import { Downloader, ROLLOVER_CHUNKS } from "./downloader.ts";
 import { MAX_QUEUED_BYTES } from "./protocol.ts";
 
 /** A downloader whose first response is due to roll over. */
-function due(rollsOver = true) {
+function due() {
   const requests = [], seen = [];
   const downloader = new Downloader({ cancel() {} }, {
     id: "id",
-    rollsOver,
     timeoutMs: 1,
     post: (request) => (requests.push(request), { cancel() {} }),
     onData: ([byte]) => byte > 0 && seen.push(byte),
@@ -56,6 +55,4 @@ describe("Downloader", () => {
     next.body(new Uint8Array(MAX_QUEUED_BYTES + 1));
     assertEquals(seen, ["end"]);
   });
-
-  it("requests nothing from a released peer", () => assert(due(false).requests.length === 0));
 });

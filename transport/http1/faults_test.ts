@@ -117,10 +117,10 @@ describe("the transport behind middleware", needs("net"), () => {
       withHttp2,
     ));
 
-  it("uses HTTP/2 with an earlier release, and tries HTTP/1.1 only once", () => {
+  it("uses HTTP/2 with a peer that lacks the routes, and tries HTTP/1.1 only once", () => {
     let calls = 0;
-    const earlier = (c, next) => c.req.path === OPEN_PATH ? (calls++, c.notFound()) : next();
-    return behind(earlier, async ({ connect }) => {
+    const likeCkit = (c, next) => c.req.path === OPEN_PATH ? (calls++, c.notFound()) : next();
+    return behind(likeCkit, async ({ connect }) => {
       for (const length of [1, 2]) await exchange(await connect(), [length]);
       assertEquals(calls, 1);
     }, withHttp2);
@@ -246,28 +246,19 @@ describe("the transport in a framework", needs("net"), () => {
     });
   });
 
-  for (
-    const [name, middleware] of Object.entries({
-      "reads `application/x…` as a form": async (c, next) => {
+  it("reaches a server that reads `application/x…` as a form", () =>
+    behind(
+      async (c, next) => {
+        if (!c.req.path.includes("/h1/")) return c.text("", 505);
         if (c.req.header("content-type")?.[12] === "x") await c.req.raw.text();
         await next();
       },
-      "requires ckit's type as release 0.3.0 does": (c, next) =>
-        c.req.path === UPLOAD_PATH || c.req.header("content-type") === CKIT
-          ? next()
-          : c.text("", 400),
-    })
-  ) {
-    it(`reaches a server that ${name}`, () =>
-      behind(
-        (c, next) => c.req.path.includes("/h1/") ? middleware(c, next) : c.text("", 505),
-        async ({ a, addr, arrivals, connect }) => {
-          await exchange(await connect(false), [100, 100_000]);
-          a.send(addr, pattern(9));
-          await arrivals.packet();
-        },
-      ));
-  }
+      async ({ a, addr, arrivals, connect }) => {
+        await exchange(await connect(false), [100, 100_000]);
+        a.send(addr, pattern(9));
+        await arrivals.packet();
+      },
+    ));
 
   it("names a consumed body as the cause", () =>
     behind(async (c, next) => (await c.req.raw.text(), await next()), async ({ connect }) => {

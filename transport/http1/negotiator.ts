@@ -1,6 +1,6 @@
 /**
- * Chooses the HTTP version for each peer. HTTP/2 is the default, since Go's ckit and earlier
- * releases speak nothing else. HTTP/1.1 is used where HTTP/2 fails, and is tried first for
+ * Chooses the HTTP version for each peer. HTTP/2 is the default, since Go's ckit speaks
+ * nothing else. HTTP/1.1 is used where HTTP/2 fails, and is tried first for
  * connections with `lowLatency` or `longLived`.
  *
  * @module

@@ -19,10 +19,7 @@ export const DOWNLOAD_PATH = "/api/v1/ckit/transport/h1/download";
 /** The type of request bodies. Elysia reads any `application/x…`, and so ckit's type, as a form. */
 export const BODY_TYPE = "application/vnd.ckit";
 
-/**
- * The number of a connection's response, from 0. An acceptor that sends it offers rollover, and
- * acknowledges uploaded data in that response.
- */
+/** The number of a connection's response, from 0. */
 export const SEQUENCE_HEADER = "x-ck-response";
 /** The unguessable id of a connection, which the acceptor chooses. */
 export const ID_HEADER = "x-ck-connection";

@@ -3,12 +3,10 @@ import { assert, assertEquals, assertRejects } from "@std/assert";
 import { deadline } from "@std/async";
 import { once } from "node:events";
 import { createServer as createHttp2Server } from "node:http2";
-import { connect, createServer } from "node:net";
 import { describe, it } from "node:test";
 import { KeepAlive } from "../../kit/keep_alive.ts";
 import { needs } from "../../tests/_needs.ts";
 import { DirectStreams } from "../direct/direct_streams.ts";
-import { RAW_PREFACE } from "../direct/sniff.ts";
 import { http2 } from "../http2.ts";
 import { listenWith } from "../server/listen.ts";
 import { Arrivals, pattern, readExactly } from "../tests/_harness_conformance.ts";
@@ -164,30 +162,4 @@ describe("connections on a faulty network", needs("net"), () => {
       await replacementOfControl();
       assertEquals(relay.bytes, bytes);
     }));
-});
-
-describe("direct streams with release 0.3.0", needs("net"), () => {
-  it("accept its raw bytes", () =>
-    over("direct", async ({ relay, arrivals }) => {
-      const socket = connect(Number(relay.addr.split(":")[1]), "127.0.0.1");
-      socket.write(RAW_PREFACE);
-      assertEquals(new Uint8Array((await once(socket, "data"))[0]), RAW_PREFACE);
-      socket.end(pattern(9));
-      assertEquals(await readExactly(await arrivals.conn(), 9), pattern(9));
-    }));
-
-  it("dial again with its preface", async () => {
-    const server = createServer((socket) =>
-      socket.on("error", () => {}).once("data", (preface) => {
-        if (!preface.equals(RAW_PREFACE)) return socket.destroy();
-        socket.once("data", ({ length }) => socket.end(Uint8Array.of(length))).write(preface);
-      })
-    );
-    await once(server.listen(0, "127.0.0.1"), "listening");
-    await using client = new DirectStreams(undefined).over(http2());
-    const conn = await client.dial(`127.0.0.1:${server.address().port}`, { lowLatency: true })
-      .finally(() => server.close());
-    await conn.write(pattern(9));
-    assertEquals(await conn.read(), Uint8Array.of(9));
-  });
 });

@@ -29,7 +29,7 @@ interface SavedData {
   readonly backup: Blob;
 }
 
-/** Closes the member at an address. That of release 0.4.0 or earlier returns no data. */
+/** Closes the member at an address. */
 type Vacate = () => Promise<SavedData | undefined>;
 
 /** The member that has an address. */

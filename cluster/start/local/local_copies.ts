@@ -144,7 +144,7 @@ export class LocalCopies {
     return registered !== undefined && this.#hosts.has(host) ? undefined : addr;
   }
 
-  /** The address of a running copy. Those of release 0.5.0 or earlier record none. */
+  /** The address of a running copy, if its file records one. */
   async #addressOf(port: number): Promise<string | undefined> {
     const [, addr = ""] = await this.#linesOf(this.#program.id, port);
     const host = splitHostPort(addr)?.host;

@@ -28,7 +28,7 @@ it(
     assertEquals(await routes(), [undefined, loopback, remote]);
     assertEquals(await observer.discovery().discover(), [after]);
 
-    writeFileSync(`${machine.tmp}/a-${port}.port`, "123\n"); // as release 0.5.0 does
+    writeFileSync(`${machine.tmp}/a-${port}.port`, "123\n"); // a file without an address
     assertEquals(await routes(), [before, after, remote]);
     assertEquals(await copy.discovery().discover(), [after]);
   },

@@ -68,8 +68,7 @@ export class Leaving {
         call.active--;
         if (result.type === "failed") call.reason = result.reason;
         else if (result.type === "answered") {
-          // Releases up to 0.8.0 acknowledge a leave during their own.
-          if (result.id === "" || peer.left) call.hasMetLeaving = true;
+          if (result.id === "") call.hasMetLeaving = true;
           else call.acked++;
         }
         if (this.#calls.has(call)) this.#advance(call);

@@ -105,7 +105,7 @@ export const LEFT_KEY = "_internal:left";
 export const COMPACT_KEY = "_internal:compact";
 /** The owner's declared state; viewer when absent. */
 export const STATE_KEY = "_internal:state";
-/** The owner's tags, encoded. Earlier releases relay the entry without reading it. */
+/** The owner's tags, encoded. */
 export const TAGS_KEY = "_internal:tags";
-/** The fingerprint of the owner's sharder, in decimal. Earlier releases relay it without reading it. */
+/** The fingerprint of the owner's sharder, in decimal. */
 export const SHARDER_KEY = "_internal:sharder";

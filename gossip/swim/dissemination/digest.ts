@@ -5,7 +5,7 @@ import type { PeerStates } from "../members/peer_states.ts";
 
 /**
  * A stream ping with this sequence number requests the digest as the payload of its ack. memberlist
- * and earlier releases respond without a payload. Probes count from 1.
+ * responds without a payload. Probes count from 1.
  */
 export const DIGEST_SEQ_NO = 0;
 

@@ -29,7 +29,7 @@ export interface PeerStatesOptions {
  * ckit's layer: each node's latest declared state in Lamport order, and the peer view.
  *
  * Tags travel in the same declarations, so a participant is not seen without its weight and zone.
- * The metadata of an alive message cannot carry them: earlier releases would lose the generation.
+ * The metadata of an alive message cannot carry them: peers read all of it as the generation.
  */
 export class PeerStates implements MemberEvents {
   /** Orders declarations. */

@@ -98,7 +98,7 @@ describe("SwimCore tags", () => {
     }
   });
 
-  it("leave the metadata as earlier releases require, and are declared again with a refutation", () => {
+  it("leave the metadata to the generation, and are declared again with a refutation", () => {
     const it = withPeer();
     it.core.setTags!({ v: "1" });
     assert(it.core.deadline <= it.now);
