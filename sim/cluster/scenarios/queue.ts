@@ -131,8 +131,8 @@ export const scenario: Scenario = {
       "A last attempt is repeated although its failure was reported.",
       [
         CORE,
-        "this.#fail(index, task, error, step, details, isFinal);",
-        "(task.attempt === 2 ? this.#crash : this.#fail).call(this, index, task, error, step, details, isFinal);",
+        "this.#fail(index, task, error, step, details, isFinalReport(report));",
+        "(task.attempt === 2 ? this.#crash : this.#fail).call(this, index, task, error, step, details, isFinalReport(report));",
       ],
     ),
     bug(
