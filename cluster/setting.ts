@@ -66,7 +66,7 @@ export function settingOf<V>(
     },
     async set(value: V | undefined, { signal }: CallOptions = {}) {
       const member = runtime(ACTION);
-      const text = textFor(name, value, member);
+      const text = textFor(name, value);
       await waiting(
         enqueue(member, signal, (id) => write(member, { type: "set", name, text, id }, signal)),
       );
@@ -81,7 +81,7 @@ export function settingOf<V>(
           if (
             await write(
               member,
-              { type: "set", name, text: textFor(name, value, member), expectedVersion, id },
+              { type: "set", name, text: textFor(name, value), expectedVersion, id },
               signal,
             )
           ) {
@@ -157,10 +157,10 @@ async function write(
   return outcome.done;
 }
 
-function textFor(name: string, value: unknown, member: Engine): string | null {
+function textFor(name: string, value: unknown): string | null {
   if (value === undefined) return null;
   const rule = () => `set ${name} as it must have at most 1 MiB`;
-  const text = encodeValue(value, member, 2 * MAX_BYTES, undefined, rule);
+  const text = encodeValue(value, 2 * MAX_BYTES, undefined, rule);
   if (new TextEncoder().encode(text).length > MAX_BYTES) throw tooLarge(name);
   return text;
 }

@@ -4,7 +4,7 @@
  * @module
  */
 import { ClusterError } from "../coordination/errors.ts";
-import { decodeValue, encodeValue } from "./values.ts";
+import { decodeValue, encodeBasicValue } from "./values.ts";
 
 /** Limits the causes and aggregated errors below one error, which may form a cycle. */
 const MAX_NESTED_ERRORS = 16;
@@ -75,7 +75,7 @@ export function detailsOf(
         }
         continue;
       }
-      const encoded = encodeValue(value, undefined, maxLength - length - name.length);
+      const encoded = encodeBasicValue(value, maxLength - length - name.length);
       length += name.length + encoded.length;
       details.fields.push([name, encoded]);
     } catch {

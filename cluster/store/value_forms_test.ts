@@ -10,8 +10,7 @@ import { clusterOf, MIB } from "./_harness.ts";
 import { deepStoredFormOf } from "./value_forms.ts";
 import { decodeValue, encodeStored, encodeValue } from "./values.ts";
 
-const READERS = { state: { level: 2 } };
-const encode = (value) => encodeStored(value, READERS, MIB);
+const encode = (value) => encodeStored(value, MIB);
 
 class Decimal {
   #text;
@@ -68,7 +67,7 @@ describe("class instances in values", () => {
     await fc.assert(fc.property(value, (sent) => {
       const form = deepStoredFormOf(sent);
       assertEquals(encode(sent), encodeData(sent));
-      assertEquals(encodeValue(form, READERS), encode(sent));
+      assertEquals(encodeValue(form), encode(sent));
       assert(deepStoredFormOf(form) === form, "plain data is not copied");
     }));
     const foreign = runInNewContext("new class { a = [new class { b = 1 }] }");

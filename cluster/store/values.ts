@@ -8,7 +8,6 @@ import { blankOf } from "../../kit/pure/blank.ts";
 import { encodeBase64 } from "@std/encoding";
 import { Buffer } from "node:buffer";
 import { bufferFromBase64, bytesFromBase64 } from "../../kit/base64.ts";
-import type { State } from "../coordination/core/state.ts";
 import { hidesContent } from "./hidden_content.ts";
 import {
   type Convert,
@@ -30,13 +29,8 @@ const MIN_TAGGED_LENGTH = `{"${TAG}":{"Set":[]}}`.length;
 /** Decodes to `undefined`. */
 export const NO_VALUE: string = `{"${TAG}":{"Undefined":""}}`;
 
-/** Decides which types may be encoded: all members must be able to read them. */
-export interface Readers {
-  readonly state: State;
-}
-
 /**
- * Encodes a value. Without `readers` only the types of protocol 1 are accepted.
+ * Encodes a value.
  *
  * @param convert Replaces each part of a value that is not plain JSON, as {@link storedFormOf} does.
  * @param rule Names the value's place and limit in the error `tooLarge`.
@@ -45,14 +39,28 @@ export interface Readers {
  */
 export function encodeValue(
   value: unknown,
-  readers?: Readers,
   maxLength: number = Infinity,
+  convert?: Convert,
+  rule?: SizeRule,
+): string {
+  return encode(value, true, maxLength, convert, rule);
+}
+
+/** As {@link encodeValue}, but accepts only JSON data and bytes, and writes a `Buffer` as a `Uint8Array`. */
+export function encodeBasicValue(value: unknown, maxLength: number = Infinity): string {
+  return encode(value, false, maxLength);
+}
+
+function encode(
+  value: unknown,
+  allowsAllTypes: boolean,
+  maxLength: number,
   convert?: Convert,
   rule?: SizeRule,
 ): string {
   const text = estimateLength(value, 0, maxLength) <= maxLength
     ? JSON.stringify(value)
-    : new ValueWriter(readers, maxLength, convert, rule).encode(value);
+    : new ValueWriter(allowsAllTypes, maxLength, convert, rule).encode(value);
   if (text.length > maxLength) refuse(rule, maxLength, text.length, false);
   return text;
 }
@@ -60,11 +68,10 @@ export function encodeValue(
 /** Encodes a store's value or a channel's message, which may contain class instances. */
 export function encodeStored(
   value: unknown,
-  readers: Readers,
   maxLength: number,
   rule?: SizeRule,
 ): string {
-  return encodeValue(value, readers, maxLength, storedFormOf, rule);
+  return encodeValue(value, maxLength, storedFormOf, rule);
 }
 
 /** The rule for the values of a store. */
@@ -143,7 +150,7 @@ function minLength(value: unknown, depth: number, maxLength: number): number {
  */
 class ValueWriter {
   static readonly blank: object = /* @__PURE__ */ blankOf(this);
-  readonly #readers: Readers | undefined;
+  readonly #allowsAllTypes: boolean;
   readonly #maxLength: number;
   readonly #convert: Convert | undefined;
   readonly #rule: SizeRule | undefined;
@@ -157,14 +164,14 @@ class ValueWriter {
   #hasBinary = false;
 
   constructor(
-    readers: Readers | undefined,
+    allowsAllTypes: boolean,
     maxLength: number,
     convert: Convert | undefined,
     rule: SizeRule | undefined,
   ) {
     this.#rule = rule;
     this.#convert = convert;
-    this.#readers = readers;
+    this.#allowsAllTypes = allowsAllTypes;
     this.#maxLength = maxLength;
   }
 
@@ -227,19 +234,18 @@ class ValueWriter {
 
   #tagged(value: unknown, path: string, depth: number): void {
     const type = typeOf(value);
-    const readers = this.#readers;
     if (type === "Uint8Array") {
       const { buffer, byteOffset, length } = value as Uint8Array;
       this.#hasBinary = true;
       this.#assertRoom(Math.ceil(length * 4 / 3));
       const base64 = `"${encodeBase64(new Uint8Array(buffer, byteOffset, length))}"`;
-      const content = readers !== undefined && Buffer.isBuffer(value)
+      const content = this.#allowsAllTypes && Buffer.isBuffer(value)
         ? `{"Buffer":${base64}}`
         : base64;
       return this.#write(`{"${TAG}":${content}}`);
     }
     const isCollection = type === "Map" || type === "Set";
-    if (readers === undefined || !(isCollection || type === "Date" || type === "BigInt")) {
+    if (!this.#allowsAllTypes || !(isCollection || type === "Date" || type === "BigInt")) {
       const what = typeof value === "object"
         ? `a ${value!.constructor?.name ?? type}`
         : String(value);

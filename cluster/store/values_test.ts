@@ -7,15 +7,12 @@ import { runInNewContext } from "node:vm";
 import { packAll } from "../member/relay/protocol.ts";
 import { objects } from "../services/objects/mod.ts";
 import { assertRefused, clusterOf } from "./_harness.ts";
-import { decodeValue, encodeValue } from "./values.ts";
-import { runtimeOf } from "./wal/_harness.ts";
+import { decodeValue, encodeBasicValue, encodeValue } from "./values.ts";
 
-const READERS = { state: { level: 2 } };
 const RICH = { at: new Date(5), map: new Map([[1n, new Set([Buffer.from("hi")])]]) };
 
 describe("values", () => {
   it("come back as they were, also when they look like tags or are of another realm", async () => {
-    const readers = runtimeOf((await clusterOf("a")).members[0]);
     const { value } = fc.letrec((tie) => ({
       value: fc.oneof(
         { maxDepth: 3 },
@@ -36,10 +33,10 @@ describe("values", () => {
       ),
     }));
     await fc.assert(
-      fc.property(value, (sent) => assertEquals(decodeValue(encodeValue(sent, readers)), sent)),
+      fc.property(value, (sent) => assertEquals(decodeValue(encodeValue(sent)), sent)),
       { seed: 1, numRuns: 300 },
     );
-    assertEquals(decodeValue(encodeValue(runInNewContext("({ a: [new Date(5)] })"), readers)), {
+    assertEquals(decodeValue(encodeValue(runInNewContext("({ a: [new Date(5)] })"))), {
       a: [new Date(5)],
     });
   });
@@ -47,14 +44,14 @@ describe("values", () => {
   it("that are bytes come back in memory of their own", () => {
     for (const length of [0, 1, 2, 3, 10_000]) {
       const sent = Uint8Array.from({ length }, (_, i) => 251 * i);
-      const bytes = decodeValue(encodeValue(sent));
+      const bytes = decodeValue(encodeBasicValue(sent));
       assertEquals([bytes.constructor, new Uint8Array(bytes.buffer)], [Uint8Array, sent]);
     }
   });
 
   it("are refused for their size before the rest is encoded", () => {
     for (const large of ["x".repeat(200), new Uint8Array(200)]) {
-      assertThrows(() => encodeValue([large, Symbol()], undefined, 100), Error, "at most 100");
+      assertThrows(() => encodeValue([large, Symbol()], 100), Error, "at most 100");
     }
   });
 
@@ -67,8 +64,8 @@ describe("values", () => {
     ) {
       let reads = 0;
       const row = Object.defineProperty({}, name, { enumerable: true, get: () => (reads++, item) });
-      const fitting = 100_000 / encodeValue(row, READERS).length;
-      const error = assertThrows(() => encodeValue(Array(20_000).fill(row), READERS, 100_000));
+      const fitting = 100_000 / encodeValue(row).length;
+      const error = assertThrows(() => encodeValue(Array(20_000).fill(row), 100_000));
       assertEquals(error.reason, "tooLarge");
       assert(reads < 2.5 * fitting, `${reads} reads, where ${fitting} rows fit`);
     }
@@ -87,8 +84,8 @@ describe("values", () => {
               tagged,
             ]]
           ) {
-            assertEquals(encodeValue(value, READERS, expected.length), expected);
-            assertThrows(() => encodeValue(value, READERS, expected.length - 1), Error, "at most");
+            assertEquals(encodeValue(value, expected.length), expected);
+            assertThrows(() => encodeValue(value, expected.length - 1), Error, "at most");
           }
         },
       ),
@@ -99,20 +96,20 @@ describe("values", () => {
   it("are measured before most of a large one is written, and never overestimated", () => {
     let written = 0;
     const at = Object.assign(new Date(5), { valueOf: () => (written++, 5) });
-    assertThrows(() => encodeValue(Array(200_000).fill({ at }), READERS, 2e6), Error, "at most");
+    assertThrows(() => encodeValue(Array(200_000).fill({ at }), 2e6), Error, "at most");
     assert(written < 10_000, `${written} rows`);
     for (const item of [{ a: "", b: undefined, c: [0] }, at, 0n, RICH]) {
       const rows = Array(10_000).fill(item);
-      const length = 1 + rows.length * (encodeValue(item, READERS).length + 1);
-      assertEquals(encodeValue(rows, READERS, length).length, length);
+      const length = 1 + rows.length * (encodeValue(item).length + 1);
+      assertEquals(encodeValue(rows, length).length, length);
     }
   });
 
   it("may repeat a part, but not contain themselves", () => {
     const repeated = Array(500).fill(RICH);
-    assertEquals(decodeValue(encodeValue(repeated, READERS)), repeated);
+    assertEquals(decodeValue(encodeValue(repeated)), repeated);
     repeated.push(repeated);
-    assertThrows(() => encodeValue(repeated, READERS, 100_000), TypeError, "itself");
+    assertThrows(() => encodeValue(repeated, 100_000), TypeError, "itself");
   });
 
   it("share one limit as the arguments of a call", async () => {

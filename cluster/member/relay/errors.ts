@@ -6,7 +6,7 @@
 import { HTTPException } from "hono/http-exception";
 import { ClusterError } from "../../coordination/errors.ts";
 import { detailsOf, type ErrorDetails, errorOf } from "../../store/error_details.ts";
-import { decodeValue, encodeValue } from "../../store/values.ts";
+import { decodeValue, encodeBasicValue } from "../../store/values.ts";
 import { headersOf, listOf, relayedHeaders } from "../../../transport/server/headers.ts";
 import { joined } from "../../../kit/pure/joined.ts";
 
@@ -57,7 +57,7 @@ async function buffer(response: Response): Promise<void> {
 export function encodeError(error: unknown): EncodedError {
   try {
     const details = detailsOf(error, { maxLength: MAX_LENGTH, extend: addResponse });
-    return { error: details.summary, details: encodeValue(details) };
+    return { error: details.summary, details: encodeBasicValue(details) };
   } catch {
     return { error: ["Error", "A handler threw a value that cannot be read"], details: "" };
   }

@@ -4,15 +4,13 @@
  *
  * @module
  */
-import { MIN_PROTOCOL } from "../../coordination/core/levels.ts";
-import { NO_STATE } from "../../coordination/core/state.ts";
 import type { RequestOrder } from "../../../kit/pure/request_order.ts";
 import { RELEASE } from "../../../kit/release.ts";
 import type { Cause } from "../../store/caller/failures.ts";
 import type { DeclaredPolicy } from "../../store/caller/declarations.ts";
 import type { Operation, Result } from "../../store/core/operation.ts";
 import { operationCodec, resultCodec } from "../../store/wire/operation_codec.ts";
-import { decodeValue, encodeValue, type Readers } from "../../store/values.ts";
+import { decodeValue, encodeValue } from "../../store/values.ts";
 import type { SizeRule } from "../../store/value_limits.ts";
 import { jsonMethod, type Method } from "../../../transport/rpc/method.ts";
 
@@ -157,21 +155,19 @@ export const EXECUTE: Method<OperationRequest, Result> = {
   response: resultCodec,
 };
 
-/** Both ends read all types. The member checks them against its peers when it writes. */
-export const READERS: Readers = { state: { ...NO_STATE, level: MIN_PROTOCOL } };
 /** Above the limits of stores and objects, which the member enforces. */
 export const MAX_LENGTH = 32 * 1024 * 1024;
 
 /** Encodes a value or `undefined`. @throws {TypeError | ClusterError} As `encodeValue` does. */
 export function pack(value: unknown): string {
-  return value === undefined ? "" : encodeValue(value, READERS, MAX_LENGTH);
+  return value === undefined ? "" : encodeValue(value, MAX_LENGTH);
 }
 
 /** Encodes the arguments of one call, which share the limit. */
 export function packAll(values: readonly unknown[], rule?: SizeRule): readonly string[] {
   let remaining = MAX_LENGTH;
   return values.map((value) => {
-    const text = value === undefined ? "" : encodeValue(value, READERS, remaining, undefined, rule);
+    const text = value === undefined ? "" : encodeValue(value, remaining, undefined, rule);
     remaining -= text.length;
     return text;
   });

@@ -4,7 +4,7 @@
  * @module
  */
 import { Buffer } from "node:buffer";
-import { decodeValue, encodeValue, hasBinary, type Readers } from "../../store/values.ts";
+import { decodeValue, encodeValue, hasBinary } from "../../store/values.ts";
 import { jsonRule, type SizeRule, tooLarge } from "../../store/value_limits.ts";
 import { misuse } from "../../../kit/pure/options.ts";
 import { labelOf } from "./failures.ts";
@@ -13,8 +13,8 @@ import { MAX_MESSAGE_BYTES, MAX_NAME_LENGTH } from "./limits.ts";
 type Named = Parameters<typeof labelOf>[0];
 
 /** Encodes an argument or a result. @throws {TypeError | ClusterError} When it is neither plain data nor `undefined`; `tooLarge`. */
-export function encodeOptional(value: unknown, readers: Readers, rule: SizeRule): string {
-  return value === undefined ? "" : encodeValue(value, readers, MAX_MESSAGE_BYTES, undefined, rule);
+export function encodeOptional(value: unknown, rule: SizeRule): string {
+  return value === undefined ? "" : encodeValue(value, MAX_MESSAGE_BYTES, undefined, rule);
 }
 
 /** The rule for the arguments or the result of a method. */
@@ -31,12 +31,11 @@ export function encodeSized(
   action: string,
   object: Named,
   value: unknown,
-  readers: Readers,
   maxBytes: number,
 ): string {
   if (value instanceof Uint8Array) assertFits(action, object, "it", value.length, maxBytes);
   const rule = () => bytesRule(action, object, "it", maxBytes);
-  const text = encodeValue(value, readers, 2 * maxBytes, undefined, rule);
+  const text = encodeValue(value, 2 * maxBytes, undefined, rule);
   // No character takes more than three bytes.
   const bytes = 3 * text.length > maxBytes ? sizeOf(text) : 0;
   if (bytes > maxBytes) throw tooLarge(rule(), bytes, !BYTES_PREFIX.test(text) && hasBinary(text));

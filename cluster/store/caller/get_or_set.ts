@@ -166,7 +166,7 @@ export class SingleFlight {
     const computed = await compute();
     if (computed === undefined) return { value: () => undefined };
     try {
-      const text = encodeStored(computed, this.#context, MAX_VALUE_LENGTH, storeRule(store));
+      const text = encodeStored(computed, MAX_VALUE_LENGTH, storeRule(store));
       return { text, value: () => decodeValue(text) };
     } catch (error) {
       this.#notStored(miss, error);

@@ -47,13 +47,13 @@ export const decode = <V>(text: string | null | undefined): V | undefined =>
 
 const PACED: WriteSettings = { isPaced: true };
 
-function encode(context: Caller, value: unknown, rule: SizeRule): string | null {
-  return value === undefined ? null : encodeStored(value, context, MAX_VALUE_LENGTH, rule);
+function encode(value: unknown, rule: SizeRule): string | null {
+  return value === undefined ? null : encodeStored(value, MAX_VALUE_LENGTH, rule);
 }
 
-function replacementOf(context: Caller, result: unknown, rule: SizeRule): Replacement {
+function replacementOf(result: unknown, rule: SizeRule): Replacement {
   const { keepsValue, value, ttlMs } = contentOf(result);
-  return { text: keepsValue ? undefined : encode(context, value, rule), ttlMs };
+  return { text: keepsValue ? undefined : encode(value, rule), ttlMs };
 }
 
 function settingsOf(
@@ -163,7 +163,7 @@ export class StoreCalls {
     argument: number = 0,
   ): Promise<WriteResult<Type>> {
     try {
-      const context = this.enter(options, WRITE_OPTIONS);
+      this.enter(options, WRITE_OPTIONS);
       const isPaced = this.#host.isPaced === true && this.#isLocal;
       const settings = settingsOf(options, isPaced);
       checkKey(key);
@@ -172,7 +172,7 @@ export class StoreCalls {
         this.#host.partition(key),
         this.namespace + key,
         type,
-        encode(context, value, this.#sizeRule),
+        encode(value, this.#sizeRule),
         argument,
         this.#ttlOf(options.ttlMs),
         settings,
@@ -189,7 +189,7 @@ export class StoreCalls {
     options: WriteOptions,
   ): Promise<V | undefined> {
     if (typeof change !== "function") invalid("'change' must be a function", change);
-    const context = this.enter(options, WRITE_OPTIONS);
+    this.enter(options, WRITE_OPTIONS);
     const settings = settingsOf(options, false);
     checkKey(key);
     const inCallerContext = captureContext();
@@ -197,8 +197,7 @@ export class StoreCalls {
       this.#name,
       this.#host.partition(key),
       this.namespace + key,
-      (old) =>
-        inCallerContext(() => replacementOf(context, change(decode<V>(old)), this.#sizeRule)),
+      (old) => inCallerContext(() => replacementOf(change(decode<V>(old)), this.#sizeRule)),
       this.#ttlOf(options.ttlMs),
       settings,
     );

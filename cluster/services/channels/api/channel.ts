@@ -79,7 +79,7 @@ export function channelOf<T>(internals: HostInternals, name: string): Channel<T>
         const context = enter("publish", options, CALL_OPTIONS);
         const sent = part.channels!.publish(
           name,
-          encodeMessage(name, message, context),
+          encodeMessage(name, message),
         );
         const { signal } = options;
         return internals.waiting(
@@ -118,14 +118,15 @@ export function channelOf<T>(internals: HostInternals, name: string): Channel<T>
  * @throws What `publish()` rejects with.
  */
 export function enqueue(internals: HostInternals, name: string, message: unknown): void {
-  const text = encodeMessage(name, message, readyMember(internals, "publish"));
+  readyMember(internals, "publish");
+  const text = encodeMessage(name, message);
   internals.part("channels", channelsPart).channels!.enqueue(name, text);
 }
 
-function encodeMessage(name: string, message: unknown, context: Caller): string {
+function encodeMessage(name: string, message: unknown): string {
   const rule = () =>
     jsonRule(`publish to the channel ${JSON.stringify(name)}`, "a message", MAX_MESSAGE_LENGTH);
-  return encodeStored(message, context, MAX_MESSAGE_LENGTH, rule);
+  return encodeStored(message, MAX_MESSAGE_LENGTH, rule);
 }
 
 function readyMember(internals: HostInternals, action: string): Caller {

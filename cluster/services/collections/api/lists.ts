@@ -52,7 +52,7 @@ export function lists<T = unknown>(
   const encode = (item: T) =>
     item === undefined
       ? invalid("an item must not be undefined", item)
-      : encodeStored(item, handle.context, MAX_VALUE_LENGTH, sizeRule);
+      : encodeStored(item, MAX_VALUE_LENGTH, sizeRule);
   const decode = (result: string) =>
     result === "" ? [] : linesOf(result).map((text) => decodeValue(text) as T);
   const methods: Lists<T> = {

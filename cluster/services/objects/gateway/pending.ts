@@ -88,7 +88,7 @@ export class PendingCall extends PendingRequest {
     const rule = callRule(target, method, "arguments");
     const texts: string[] = this.#args = [];
     for (const arg of args) {
-      const text = encodeOptional(arg, readers, rule);
+      const text = encodeOptional(arg, rule);
       texts.push(text);
       bytes += text.length;
       if (bytes > MAX_MESSAGE_BYTES) throw tooLarge(rule(), bytes, texts.some(hasBinary));

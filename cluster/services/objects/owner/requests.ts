@@ -117,7 +117,7 @@ class CallEvent extends RequestEvent<Message<"call">> implements ObjectEvent {
 
   returned(value: unknown): string {
     const rule = callRule(this.request, this.request.method, "result");
-    return encodeOptional(value, this.services.readers, rule);
+    return encodeOptional(value, rule);
   }
 
   complete(value: string): void {

@@ -1,4 +1,3 @@
-import type { Readers } from "../../../store/values.ts";
 import { nameOf } from "../../../coordination/core/state.ts";
 import { type Loads, loadsOf } from "../../../member/procedures/loads.ts";
 import { shown } from "../../../../kit/pure/words.ts";
@@ -34,7 +33,6 @@ type Context = Pick<
 
 /** Time, logging and counters, shared by all objects on a member. */
 export class OwnerServices {
-  readonly readers: Readers;
   readonly clock: Clock;
   readonly local: Engine["local"];
   readonly wallMs: Engine["wallMs"];
@@ -62,7 +60,6 @@ export class OwnerServices {
 
   constructor(context: Context) {
     this.#context = context;
-    this.readers = context;
     this.clock = context.clock;
     this.local = context.local;
     this.wallMs = context.dateMs ?? context.wallMs; // alarms are dates of the application

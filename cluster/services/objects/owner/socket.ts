@@ -106,7 +106,6 @@ export class OwnedSocket implements Addressee {
       "set a socket's data",
       this.#slot,
       data,
-      this.#services.readers,
       MAX_DATA_BYTES,
     );
     this.#data = data;

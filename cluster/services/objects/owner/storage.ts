@@ -82,7 +82,7 @@ export class ActivationStorage implements ObjectStorage {
     const action = "store a value";
     this.#activation.assertActive(action);
     assertName(action, "name", name);
-    const text = encodeSized(action, this.#object, value, this.#services.readers, MAX_VALUE_BYTES);
+    const text = encodeSized(action, this.#object, value, MAX_VALUE_BYTES);
     const bytes = sizeOf(text);
     const addedBytes = name.length + bytes - this.#bytesOf(name);
     assertFits(action, this.#object, "all its data", this.#bytes + addedBytes, MAX_OBJECT_BYTES);

@@ -3,16 +3,13 @@
  *
  * @module
  */
-import { MIN_PROTOCOL } from "../../../coordination/core/levels.ts";
-import { NO_STATE } from "../../../coordination/core/state.ts";
 import type { Logger } from "../../../../kit/logger.ts";
 import { wordOf } from "../../../../kit/pure/words.ts";
 import { jsonFormOf } from "../../../store/value_forms.ts";
-import { encodeValue, MAX_VALUE_LENGTH, NO_VALUE, type Readers } from "../../../store/values.ts";
+import { encodeValue, MAX_VALUE_LENGTH, NO_VALUE } from "../../../store/values.ts";
 import { jsonRule } from "../../../store/value_limits.ts";
 import { NOT_STORED } from "../core/records.ts";
 
-const READERS: Readers = { state: { ...NO_STATE, level: MIN_PROTOCOL } };
 const MAX_CAUSE_LENGTH = 300;
 
 /**
@@ -26,7 +23,6 @@ export function encodeData(value: unknown, logger?: Logger, queue?: string): str
   if (value === undefined) return NO_VALUE;
   return encodeValue(
     value,
-    READERS,
     MAX_VALUE_LENGTH,
     (part, isItem) => jsonFormOf(part, isItem, logger),
     queue === undefined

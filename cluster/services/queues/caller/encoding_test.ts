@@ -30,7 +30,7 @@ describe("the data of a task", () => {
         const text = encodeData(value);
         let stored = text;
         try {
-          stored = encodeValue(value, { state: { level: 2 } });
+          stored = encodeValue(value);
         } catch { /* It takes its JSON form. */ }
         assertEquals([text, decodeMutable(text)[1]], [stored, value[1]]);
       }),
