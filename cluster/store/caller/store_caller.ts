@@ -4,71 +4,56 @@
  *
  * @module
  */
-import { blankOf } from "../../../kit/pure/blank.ts";
-import { CALL_TIMEOUT_MS } from "../../coordination/core/timing.ts";
 import { runStep } from "../../../kit/faults.ts";
 import { tuple } from "../../../kit/pure/tuple.ts";
 import { NO_STATE, type State } from "../../coordination/core/state.ts";
 import { ClusterError } from "../../coordination/errors.ts";
 import type { Caller } from "../../coordination/engine.ts";
-import { type Callback, UnsendableError } from "../../../transport/rpc/method.ts";
+import { UnsendableError } from "../../../transport/rpc/method.ts";
 import {
   AWAIT_COMMIT,
   isRead,
   isSwap,
   type Operation,
   operation,
-  OrderStamp,
   REFUSED,
   type Refused,
   type Result,
   valueOfRead,
 } from "../core/operation.ts";
-import { isGrouped } from "../core/keys.ts";
-import { HAS_PAGES } from "../core/procedure.ts";
 import { defaultMaxDataBytes } from "../memory/default_budget.ts";
 import type { DataPlane } from "../server/data_plane.ts";
+import { Attempt, type AttemptOwner, writes } from "./attempt.ts";
 import { Call, CallList, type CallSettings, type ResultHandler, type Served } from "./call.ts";
 import { CallOrder } from "./call_order.ts";
 import { ContentionProbes } from "./contention.ts";
 import { failedPolicy } from "./declarations.ts";
-import { type Cause, failureOf, permanentFailureOf, refusalAfter } from "./failures.ts";
+import { permanentFailureOf } from "./failures.ts";
+import { LargeResults } from "./large_results.ts";
 import { OwnWrites } from "./own_writes.ts";
 import { ReadPacer } from "./read_pacer.ts";
+import { Retries } from "./retries.ts";
+import { Stamps } from "./stamps.ts";
+import { Timeouts, type TimeoutsOptions } from "./timeouts.ts";
 import { UnreplicatedWrites } from "./unreplicated_writes.ts";
 import { SendWindow } from "./window.ts";
 
-/** Well within the five minutes for which leaders remember a write. */
-const MAX_RETRY_AGE_MS = 60_000;
 const TICK_MS = 20;
-/** Each poll of a leader for a held claim can end one of its ticks late. */
-const HELD_TICKS_MS = 100;
-const MAX_BACKOFF_MS = 250;
-/** Time for a follower to apply a deletion and report that it has room again. */
-const FOLLOWER_FULL_MS = 200;
-/** A larger result is acknowledged, so that replicas need not keep it for a retry. */
-const LARGE_RESULT_LENGTH = 1_024;
 /** Waiting calls may always take this much heap. */
 const MIN_QUEUE_BYTES = 64 * 1024 * 1024;
 
 type Context = Pick<Caller, "calls" | "clock" | "defer" | "fail" | "local" | "pacer" | "wallMs">;
 
 /** Options of {@link StoreCaller}. */
-export interface StoreCallerOptions {
+export interface StoreCallerOptions extends TimeoutsOptions {
   /** Identifies this process in the cluster. */
   readonly id: string;
-  /** Explains why a partition's calls have timed out. */
-  readonly causeOf: (partition: number) => Cause;
-  /** How long a call is retried. @default {CALL_TIMEOUT_MS} */
-  readonly timeoutMs?: number;
   /** Whether a member relays the operations, and so decides whether a restore is in progress. */
   readonly isRelayed?: boolean;
-  /** Is told of each timeout for which the cluster's state shows no cause. */
-  readonly onTimeout?: (partition: number, message: string) => void;
 }
 
 /** Sends operations to their partitions' leaders, and retries them. One timer serves all calls. */
-export class StoreCaller {
+export class StoreCaller implements AttemptOwner {
   readonly ownWrites: OwnWrites;
   readonly pacer: ReadPacer;
   readonly order: CallOrder = new CallOrder((call) => this.#start(call));
@@ -76,7 +61,7 @@ export class StoreCaller {
   readonly #context: Context;
   readonly #data: Pick<DataPlane, "route" | "replica">;
   readonly #id: string;
-  readonly #options: StoreCallerOptions;
+  readonly #isRelayed: boolean;
   readonly #calls = new CallList((call, reason) => this.#fail(call, reason));
   // Reads do not wait behind writes that cannot commit, and neither waits behind parked claims.
   readonly #reads = new SendWindow((call) => this.#attempt(call));
@@ -86,21 +71,12 @@ export class StoreCaller {
     this.#attempt(call);
   });
   readonly #probes: ContentionProbes;
-  /** The generation of each partition's stamps, where it is above 0. */
-  readonly #generations = new Map<number, number>();
-  /** The partitions whose leader may not have seen their generation. */
-  readonly #unfenced = new Set<number>();
-  /** When to retry each refused call. */
-  readonly #retries = new Map<Call, number>();
-  /** The sequence number of each partition's last large result. */
-  readonly #unacknowledged = new Map<number, number>();
-  #timeout:
-    | { readonly partition: number; readonly message: string; readonly untilMs: number }
-    | undefined;
+  readonly #stamps: Stamps;
+  readonly #retries: Retries;
+  readonly #timeouts: Timeouts;
+  readonly #largeResults = new LargeResults();
   #state: State = NO_STATE;
   #names = 0;
-  /** Counts the attempts of claims that were left without a response. Leaders refuse those of an earlier generation. */
-  #claimGeneration = 0;
   #isClosed = false;
   #cancelTick: (() => void) | undefined;
 
@@ -112,7 +88,10 @@ export class StoreCaller {
     this.#context = context;
     this.#data = data;
     this.#id = options.id;
-    this.#options = options;
+    this.#isRelayed = options.isRelayed === true;
+    this.#stamps = new Stamps(options.id);
+    this.#retries = new Retries(context);
+    this.#timeouts = new Timeouts(context, options);
     this.pacer = new ReadPacer(context);
     this.ownWrites = new OwnWrites(data);
     this.#probes = new ContentionProbes({
@@ -130,19 +109,16 @@ export class StoreCaller {
 
   /** Whether a call is unfinished, or replicas still keep a large result for one. */
   get isBusy(): boolean {
-    return this.size + this.#unacknowledged.size > 0;
+    return this.size > 0 || !this.#largeResults.isEmpty;
   }
 
   get isClosed(): boolean {
     return this.#isClosed;
   }
 
-  /** The last timeout, until a write to its partition succeeds or no other follows. */
+  /** {@link Timeouts.healthReasons}. */
   get healthReasons(): readonly string[] {
-    const timeout = this.#timeout;
-    return timeout !== undefined && this.#context.clock.now() < timeout.untilMs
-      ? [timeout.message]
-      : [];
+    return this.#timeouts.healthReasons;
   }
 
   /** A name that nothing else in the cluster has. */
@@ -185,7 +161,7 @@ export class StoreCaller {
 
   /** Whether a write that has failed may still take effect. The next ordered write prevents that. */
   hasStrayWrites(partition: number): boolean {
-    return this.#unfenced.size > 0 && this.#unfenced.has(partition);
+    return this.#stamps.hasStrayWrites(partition);
   }
 
   /** Commits an empty change, and so all that the partition's leader has accepted before. */
@@ -232,14 +208,12 @@ export class StoreCaller {
     this.failAll((mayHaveRun) => this.#context.calls.errorOf("use a store", mayHaveRun));
   }
 
-  /** For {@link Attempt}: ends a call whose repetition would fail in the same way. */
   giveUp({ call, operation }: Attempt, cause: Error): void {
     if (writes(operation) && cause instanceof UnsendableError) call.openWrites--;
     if (call.isFinished || operation !== call.operation) return;
     this.#fail(call, permanentFailureOf(call, cause));
   }
 
-  /** For {@link Attempt}. */
   receive({ call, operation, number }: Attempt, result: Result): void {
     const isDone = result.type === "done";
     if (writes(operation) && !isDone && result !== REFUSED.interrupted) call.openWrites--;
@@ -250,10 +224,6 @@ export class StoreCaller {
     if (isDone && result.isUnlogged && number !== call.attempts) return;
     if (result.type === "refused") this.#refused(call, result.reason);
     else this.#served(call, result);
-  }
-
-  #failureOf(call: Call): ClusterError {
-    return failureOf(call, this.#context.clock.now(), this.#options.causeOf);
   }
 
   #windowOf({ type }: Operation): SendWindow {
@@ -276,41 +246,18 @@ export class StoreCaller {
     this.#windowOf(call.operation).add(call);
   }
 
-  #stampOf({ partition, sequence, previous }: Call): Operation["stamp"] {
-    return new OrderStamp(
-      this.#id,
-      this.#state.partitions[partition]?.leader?.epoch ?? 0,
-      this.#generations.get(partition) ?? 0,
-      sequence,
-      previous?.sequence ?? 0,
-    );
-  }
-
   #attempt(call: Call): void {
     if (call.isFinished || call.isHeld || this.#isClosed || call.signal?.aborted) return;
     const { operation, policy } = call;
     if (policy?.isInForce === false && this.#awaitsPolicy(call)) return;
     policy?.countCall();
     if (call.attempts > 0) {
-      const { clock, wallMs } = this.#context;
-      const wasRefused = this.#retries.delete(call) && call.refusal !== "interrupted";
-      if (operation.type === "claim" && !wasRefused) this.#claimGeneration++;
-      // The monotonic clock stands still while a machine sleeps.
-      const ageMs = Math.max(clock.now() - call.startedMs, wallMs() - call.startedWallMs);
-      if (call.openWrites > 0 && ageMs > MAX_RETRY_AGE_MS) {
-        return this.#fail(call, this.#failureOf(call));
-      }
+      const wasRefused = this.#retries.cancel(call) && call.refusal !== "interrupted";
+      if (operation.type === "claim" && !wasRefused) this.#stamps.voidClaims();
+      if (this.#retries.isTooOld(call)) return this.#fail(call, this.#timeouts.failureOf(call));
     }
     if (writes(operation)) call.openWrites++;
-    const isOrdered = call.keyCalls === undefined
-      ? operation.type === "clear" ||
-        (operation.type === "call" && operation.argument === HAS_PAGES)
-      : !isRead(operation.type);
-    if (isOrdered) operation.stamp = this.#stampOf(call);
-    if (operation.type === "claim") {
-      const epoch = this.#state.partitions[call.partition]?.leader?.epoch ?? 0;
-      operation.stamp = new OrderStamp(`${this.#id} claims`, epoch, this.#claimGeneration, 0, 0);
-    }
+    this.#stamps.stamp(call, this.#state);
     operation.request = call.request;
     if (policy !== undefined && !isRead(operation.type)) operation.policyVersion = policy.version;
     operation.isFirstAttempt = call.attempts === 0 && call.request !== undefined;
@@ -330,18 +277,12 @@ export class StoreCaller {
 
   #refused(call: Call, reason: Refused["reason"]): void {
     if (reason === "outOfOrder") return this.order.rewind(call);
-    const { clock, local } = this.#context;
-    const ageMs = clock.now() - call.startedMs;
     call.refusal = reason;
     if (reason === "noPolicy") call.policy?.restore();
-    // A leader whose disk fails hands off within a lease, if another replica can take over.
-    const isFinal = reason === "full" || reason === "unsupported" ||
-      (reason === "followerFull" && ageMs >= FOLLOWER_FULL_MS) ||
-      // The leader may not know yet that a restore has ended.
-      (reason === "restoring" && (this.#options.isRelayed || this.#state.restore !== undefined)) ||
-      (reason === "diskFailed" && ageMs >= local.leaseMs);
-    if (isFinal) this.#fail(call, this.#failureOf(call));
-    else this.#retries.set(call, clock.now() + Math.min(MAX_BACKOFF_MS, ageMs / 4));
+    const isRestoring = this.#isRelayed || this.#state.restore !== undefined;
+    if (!this.#retries.schedule(call, isRestoring)) {
+      this.#fail(call, this.#timeouts.failureOf(call));
+    }
   }
 
   #served(call: Call, result: Served): void {
@@ -349,19 +290,9 @@ export class StoreCaller {
     if (result.type === "done" && call.request !== undefined) {
       if (!operation.leaderOnly) this.ownWrites.add(partition, result);
       else this.unreplicated.add(partition, operation.key, call.startedMs);
-      // After a retry, the stamp may be later than that of the attempt that was served.
-      if (
-        this.#unfenced.size > 0 && call.attempts === 1 &&
-        operation.stamp?.generation === this.#generations.get(partition)
-      ) this.#unfenced.delete(partition);
-      if (this.#timeout?.partition === partition) this.#timeout = undefined;
-      const length = (result.result === undefined ? operation.text : result.result)?.length ?? 0;
-      // The response to a queue's call is mostly data that its stored result lacks.
-      if (
-        length > LARGE_RESULT_LENGTH && (operation.type !== "call" || !isGrouped(operation.key))
-      ) {
-        this.#unacknowledged.set(partition, call.sequence);
-      }
+      this.#stamps.served(call);
+      this.#timeouts.served(partition);
+      this.#largeResults.add(call, result);
     }
     if (operation.type === "read" && result.type === "done") result = valueOfRead(result);
     this.#handle(call, call.handle, result);
@@ -415,11 +346,7 @@ export class StoreCaller {
     const { partition, operation: { type } } = call;
     if ((type === "reserve" || isSwap(type)) && call.attempts > 0) this.#unreserve(call);
     if (!call.isFinished) call.stats?.addFailure(error, call.count);
-    // An attempt may still be on its way, and must not take effect after later writes.
-    if (call.openWrites > 0) {
-      this.#generations.set(partition, (this.#generations.get(partition) ?? 0) + 1);
-      this.#unfenced.add(partition);
-    }
+    if (call.openWrites > 0) this.#stamps.voidWrites(partition);
     this.#settle(call, call.outcome.reject, error);
     this.#finish(call, false);
   }
@@ -431,82 +358,24 @@ export class StoreCaller {
     if (call.weight > 0) {
       call.stats!.latency.add(this.#context.clock.now() - call.startedMs, call.weight);
     }
-    if (call.refusal !== undefined) this.#retries.delete(call);
+    if (call.refusal !== undefined) this.#retries.cancel(call);
     if (!hasSucceeded) call.policy?.waiting.delete(call);
     this.order.delete(call, hasSucceeded);
     this.#windowOf(call.operation).release(call);
   }
 
   readonly #tick = (): void => {
-    const { clock, local } = this.#context;
+    const { clock } = this.#context;
     const nowMs = clock.now();
-    const { timeoutMs = CALL_TIMEOUT_MS, onTimeout } = this.#options;
-    const overdue: [Call, ClusterError][] = [];
-    for (
-      let call = this.#calls.oldest;
-      call && nowMs - call.startedMs >= timeoutMs;
-      call = call.newer
-    ) {
-      // A leader holds a claim for up to two of its polls while another caller computes the value.
-      const heldMs = call.operation.type === "claim" ? local.timing.attemptMs + HELD_TICKS_MS : 0;
-      if (nowMs - call.startedMs >= timeoutMs + heldMs) overdue.push([call, this.#failureOf(call)]);
-    }
-    // The newest first, so that none is sent into the room that an older one leaves.
-    for (const [call, error] of overdue.reverse()) {
-      if (error.reason === "timeout" || error.reason === "overloaded") {
-        this.#timeout = {
-          partition: call.partition,
-          message: error.message,
-          untilMs: nowMs + CALL_TIMEOUT_MS,
-        };
-        onTimeout?.(call.partition, error.message);
-      }
-      this.#fail(
-        call,
-        call.openWrites > 0 && error.outcome === "not-done" ? this.#failureOf(call) : error,
-      );
-    }
-    this.#probes.check(this.#calls.oldest, nowMs - timeoutMs / 2);
-    for (const [call, dueMs] of [...this.#retries]) if (nowMs >= dueMs) this.#attempt(call);
-    for (const [partition, sequence] of this.#unacknowledged) {
-      if (
-        this.#writes.oldest(partition) <= sequence || this.#calls.bytes > MIN_QUEUE_BYTES ||
-        this.#isClosed
-      ) continue;
-      this.#unacknowledged.delete(partition);
+    this.#timeouts.expire(this.#calls.oldest, nowMs, (call, error) => this.#fail(call, error));
+    this.#probes.check(this.#calls.oldest, nowMs - this.#timeouts.timeoutMs / 2);
+    for (const call of this.#retries.due(nowMs)) this.#attempt(call);
+    const mayWrite = () => this.#calls.bytes <= MIN_QUEUE_BYTES && !this.#isClosed;
+    for (const partition of this.#largeResults.takeDue(this.#writes, mayWrite)) {
       this.barrier(partition).catch(() => {});
     }
     this.unreplicated.tick(nowMs);
     const isIdle = this.#isClosed || (this.size === 0 && this.unreplicated.isEmpty);
     this.#cancelTick = isIdle ? undefined : clock.setTimer(TICK_MS, this.#tick);
   };
-}
-
-function writes({ type }: Operation): boolean {
-  return !isRead(type) && type !== "reserve" && type !== "claim";
-}
-
-class Attempt implements Callback<Result> {
-  static readonly blank: object = /* @__PURE__ */ blankOf(this, undefined, {});
-  readonly call: Call;
-  readonly operation: Operation;
-  readonly number: number;
-  readonly #client: StoreCaller;
-
-  constructor(client: StoreCaller, call: Call) {
-    this.#client = client;
-    this.call = call;
-    this.operation = call.operation;
-    this.number = ++call.attempts;
-  }
-
-  resolve(result: Result): void {
-    this.#client.receive(this, result);
-  }
-
-  reject(error: unknown): void {
-    const refusal = refusalAfter(error);
-    if (refusal === undefined) this.#client.giveUp(this, error as Error);
-    else this.resolve(refusal);
-  }
 }

@@ -13,7 +13,7 @@ const unordered = bug(
   [
     REQUESTS,
     "if (settings.isOrdered)",
-    "if (settings.isOrdered && !this.#options.isRelayed)",
+    "if (settings.isOrdered && !this.#isRelayed)",
   ],
 );
 
@@ -46,8 +46,8 @@ export const clientStoreBugs: readonly ClusterBug[] = [
   ...tripping("failed in a failover", [
     bug("client-write-not-repeated", "A client's write fails when its connection ends.", [
       REQUESTS,
-      "const isFinal = ",
-      'const isFinal = (reason === "interrupted" && this.#options.isRelayed) || ',
+      "!this.#retries.schedule(",
+      '(reason === "interrupted" && this.#isRelayed) || !this.#retries.schedule(',
     ]),
   ]),
   renumbered,

@@ -56,7 +56,7 @@ export const scenario: Scenario = {
     ]),
     ...tripping("a key was claimed", [
       bug("late-computation-claimed", "The attempts of getOrSet share one generation.", [
-        "cluster/store/caller/store_caller.ts",
+        "cluster/store/caller/stamps.ts",
         "this.#claimGeneration++;",
         ";",
       ]),
