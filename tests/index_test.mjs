@@ -341,6 +341,7 @@ import "../kit/pure/names_test.ts";
 import "../kit/pure/nearest_test.ts";
 import "../kit/pure/prng_test.ts";
 import "../kit/pure/request_order_test.ts";
+import "../kit/pure/sorted_index_test.ts";
 import "../kit/pure/timetable_test.ts";
 import "../kit/pure/utf8_length_test.ts";
 import "../kit/runtime_version_test.ts";
