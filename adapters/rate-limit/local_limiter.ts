@@ -9,7 +9,7 @@ import type { Engine } from "../../cluster/coordination/engine.ts";
 import type { ComponentKey } from "../../cluster/coordination/components.ts";
 import { detached } from "../../kit/context.ts";
 import { AWAIT_PENDING_WRITES } from "../../cluster/store/caller/arguments.ts";
-import type { CountedWindow } from "../../cluster/store/core/window_count.ts";
+import type { CountedWindow } from "../../cluster/store/core/leader/window_count.ts";
 import { StoreCalls } from "../_store_calls.ts";
 import { type Batch, LocalCounts, type LocalHit } from "./core/local_counts.ts";
 import { FirstBatches } from "./first_batches.ts";

@@ -7,7 +7,7 @@ import {
   memory,
   type MemoryCoordination,
 } from "../mod.ts";
-import type { Usage } from "./core/usage.ts";
+import type { Usage } from "./core/memory/usage.ts";
 import { runtimeOf } from "./wal/_harness.ts";
 
 export const MIB: number = 2 ** 20;

@@ -3,7 +3,7 @@ import { assert, assertEquals } from "@std/assert";
 import { describe, it } from "node:test";
 import { clusterOf, MIB, range, usageOf } from "./_harness.ts";
 import { operation } from "./core/operation.ts";
-import { encodePartitions } from "./core/survey.ts";
+import { encodePartitions } from "./core/prefixes/survey.ts";
 import { runtimeOf } from "./wal/_harness.ts";
 import { memberOnly } from "../../tests/support/callers.ts";
 

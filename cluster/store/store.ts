@@ -3,7 +3,7 @@
  * `caller/endpoint.ts` turns them into operations.
  *
  * A write then goes through `caller/store_caller.ts` to the partition's leader, whose
- * `server/partition_leader.ts` drives `core/leader.ts`; followers apply it in `core/replica.ts`.
+ * `server/partition_leader.ts` drives `core/leader/leader.ts`; followers apply it in `core/replica/replica.ts`.
  *
  * @module
  */

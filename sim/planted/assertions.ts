@@ -108,7 +108,7 @@ export const assertedStoreBugs: readonly ClusterBug[] = [
   tripping(
     "committed changes are never replaced",
     bug("follower-replaces-committed", "A follower stores a change again that it has committed.", [
-      "cluster/store/core/replica.ts",
+      "cluster/store/core/replica/replica.ts",
       "if (this.#lacks(change)) this.#accept(change);",
       "this.put(change);",
     ]),
@@ -116,7 +116,7 @@ export const assertedStoreBugs: readonly ClusterBug[] = [
   tripping(
     "a fenced leader appends nothing",
     bug("leader-skips-fence", "A new leader does not raise its own replica's epoch.", [
-      "cluster/store/core/leader.ts",
+      "cluster/store/core/leader/leader.ts",
       "replica.fence(assignment.epoch);",
       "",
     ]),
@@ -124,7 +124,7 @@ export const assertedStoreBugs: readonly ClusterBug[] = [
   tripping(
     "the leader is in sync",
     bug("leader-not-in-sync", "A new assignment lacks the leader among the in-sync replicas.", [
-      "cluster/store/core/leader.ts",
+      "cluster/store/core/leader/leader.ts",
       "replicator.update(input.assignment);",
       "replicator.update({ ...input.assignment, inSync: [] });",
     ]),

@@ -8,7 +8,7 @@ import { elect, exclusive } from "../../cluster/services/jobs/mod.ts";
 import { channel, queue } from "../../cluster/services/messaging.ts";
 import { objects } from "../../cluster/services/objects/mod.ts";
 import { range } from "../../cluster/store/_harness.ts";
-import { RETENTION_MS } from "../../cluster/store/core/deduplication.ts";
+import { RETENTION_MS } from "../../cluster/store/core/replica/deduplication.ts";
 import { needs } from "../_needs.ts";
 import { growthOf, heapCensus } from "./_harness_heap.ts";
 

@@ -19,7 +19,7 @@
  */
 import { blankOf } from "../../../kit/pure/blank.ts";
 import { assert } from "../../../kit/pure/assert.ts";
-import type { CountedWindow, WindowName } from "../../../cluster/store/core/window_count.ts";
+import type { CountedWindow, WindowName } from "../../../cluster/store/core/leader/window_count.ts";
 
 /** The tolerated difference between the rates of two members' clocks, as for leases. */
 const MAX_DRIFT = 0.1;

@@ -2,7 +2,7 @@
 import { assert, assertEquals } from "@std/assert";
 import { describe, it } from "node:test";
 import { ABSENT, operation } from "../../../cluster/store/core/operation.ts";
-import { evaluateCount } from "../../../cluster/store/core/window_count.ts";
+import { evaluateCount } from "../../../cluster/store/core/leader/window_count.ts";
 import { LocalCounts } from "./local_counts.ts";
 
 const windowMs = 10_000;

@@ -14,7 +14,7 @@ import { pause, within } from "../../../kit/scheduling/clock_waits.ts";
 import type { StoreContext } from "../../store/caller/member.ts";
 import type { Change, Write } from "../../store/core/change.ts";
 import { storeNamespace } from "../../store/core/keys.ts";
-import type { PointInTime } from "../../store/core/point_in_time.ts";
+import type { PointInTime } from "../../store/core/replica/point_in_time.ts";
 import type { PartitionLeader } from "../../store/server/partition_leader.ts";
 import type { Table } from "../../store/table/table.ts";
 import { jsonMethod } from "../../../transport/rpc/method.ts";

@@ -1,5 +1,5 @@
 import { Buffer } from "node:buffer";
-import type { PointInTime } from "../../store/core/point_in_time.ts";
+import type { PointInTime } from "../../store/core/replica/point_in_time.ts";
 import { batchesOf } from "./batches.ts";
 import { type BackupEntry, encodeFrameInSteps } from "./format.ts";
 import type { StoredFormats } from "./stored_formats.ts";

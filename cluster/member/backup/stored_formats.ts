@@ -4,14 +4,14 @@
  * @module
  */
 import type { Change } from "../../store/core/change.ts";
-import { describeConsumer } from "../../store/core/consumers.ts";
+import { describeConsumer } from "../../store/core/memory/consumers.ts";
 import {
   COLLECTIONS,
   isCollectionKey,
   isGrouped,
   serviceNamespaceOf,
 } from "../../store/core/keys.ts";
-import type { TailContent } from "../../store/core/tail_content.ts";
+import type { TailContent } from "../../store/core/replica/tail_content.ts";
 import type { BackupEntry } from "./format.ts";
 
 /** The stored format of some of a service's entries. Its functions may throw for a malformed entry. */

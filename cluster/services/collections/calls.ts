@@ -9,7 +9,7 @@ import { STORE_POLICIES } from "../../store/caller/declarations.ts";
 import { restoring } from "../../store/caller/failures.ts";
 import type { RequestContext } from "../../store/caller/member.ts";
 import { NO_SETTINGS, type WriteSettings } from "../../store/caller/operations.ts";
-import { namedRequest } from "../../store/core/deduplication.ts";
+import { namedRequest } from "../../store/core/replica/deduplication.ts";
 import { type Done, operation } from "../../store/core/operation.ts";
 import { HAS_PAGES, NEEDS_BUDGET } from "../../store/core/procedure.ts";
 import { type Command, isQuery, REMOVAL_PAGE } from "./core/commands.ts";

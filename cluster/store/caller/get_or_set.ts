@@ -1,6 +1,6 @@
 import { abortable } from "@std/async";
 import { ClusterError } from "../../coordination/errors.ts";
-import { NEW_TOKEN } from "../core/claims.ts";
+import { NEW_TOKEN } from "../core/leader/claims.ts";
 import { type Operation, operation } from "../core/operation.ts";
 import { deepStoredFormOf } from "../value_forms.ts";
 import { decodeValue, encodeStored, MAX_VALUE_LENGTH, storeRule } from "../values.ts";

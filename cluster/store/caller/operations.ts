@@ -5,7 +5,7 @@
  * @module
  */
 import type { Returned } from "../../coordination/engine.ts";
-import { namedRequest } from "../core/deduplication.ts";
+import { namedRequest } from "../core/replica/deduplication.ts";
 import { namespaceOf } from "../core/keys.ts";
 import { type Done, isSwap, type Operation, operation, type Value } from "../core/operation.ts";
 import type { CallStats } from "../stats.ts";

@@ -1,5 +1,5 @@
 import { compareMarks, type Mark } from "../core/change.ts";
-import type { Replica } from "../core/replica.ts";
+import type { Replica } from "../core/replica/replica.ts";
 
 /** Read-your-writes for local replicas. */
 export class OwnWrites {

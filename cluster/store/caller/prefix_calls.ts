@@ -15,8 +15,8 @@ import {
   type ScanPosition,
   type Survey,
 } from "../core/operation.ts";
-import { PAGE_BYTES } from "../core/evaluate.ts";
-import { encodePartitions } from "../core/survey.ts";
+import { PAGE_BYTES } from "../core/leader/evaluate.ts";
+import { encodePartitions } from "../core/prefixes/survey.ts";
 import { END_CURSOR } from "../table/table.ts";
 import { type LeaderGroup, leaderGroupsOf } from "./leader_groups.ts";
 import type { RequestContext } from "./member.ts";

@@ -5,7 +5,7 @@
  */
 import { CALL_TIMEOUT_MS } from "../../coordination/core/timing.ts";
 import { ClusterError } from "../../coordination/errors.ts";
-import type { Replica } from "../core/replica.ts";
+import type { Replica } from "../core/replica/replica.ts";
 import { END_CURSOR } from "../table/table.ts";
 import type { StoreContext, StoreHost } from "./member.ts";
 import { pause } from "../../../kit/scheduling/clock_waits.ts";

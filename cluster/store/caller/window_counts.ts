@@ -1,6 +1,6 @@
 import type { Engine } from "../../coordination/engine.ts";
 import { storeNamespace } from "../core/keys.ts";
-import type { CountedWindow, WindowName } from "../core/window_count.ts";
+import type { CountedWindow, WindowName } from "../core/leader/window_count.ts";
 import { STORES } from "./endpoint.ts";
 import type { WriteSettings } from "./operations.ts";
 

@@ -1,11 +1,11 @@
 // @ts-nocheck: test code
 import { keyHash } from "../table/hash.ts";
-import type { Limits } from "./executor.ts";
-import { Leader, type LeaderEffect, type LeaderInput } from "./leader.ts";
-import type { Append, Assignment, ReplicaResponse } from "./messages.ts";
+import type { Limits } from "./leader/executor.ts";
+import { Leader, type LeaderEffect, type LeaderInput } from "./leader/leader.ts";
+import type { Append, Assignment, ReplicaResponse } from "./replication/messages.ts";
 import type { Operation, Result } from "./operation.ts";
-import { Replica } from "./replica.ts";
-import { Usage } from "./usage.ts";
+import { Replica } from "./replica/replica.ts";
+import { Usage } from "./memory/usage.ts";
 
 export const newReplica = (isComplete = true): Replica =>
   new Replica(isComplete, new Usage(), keyHash(""));

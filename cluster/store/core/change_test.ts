@@ -5,8 +5,8 @@ import { describe, it } from "node:test";
 import { MAX_MESSAGE_BYTES, Writer } from "../../../transport/rpc/encoding.ts";
 import { writesCodec } from "../wire/entry_codec.ts";
 import { fitsMessage, MAX_CHANGE_BYTES } from "./change.ts";
-import { ChangeLog } from "./change_log.ts";
-import { Usage } from "./usage.ts";
+import { ChangeLog } from "./replica/change_log.ts";
+import { Usage } from "./memory/usage.ts";
 
 describe("the size of a change", () => {
   it("is that of its encoding", async () => {

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { Now, Outcome } from "./evaluate.ts";
+import type { Now, Outcome } from "./leader/evaluate.ts";
 import type { Operation } from "./operation.ts";
 
 /** The `argument` of a `call` that a full member refuses. The procedure must bound what other calls add. */

@@ -1,6 +1,6 @@
 import { Durations } from "../../../kit/pure/durations.ts";
 import { DatabaseReplica, type SizedWrite } from "../core/database/database_replica.ts";
-import type { Replica } from "../core/replica.ts";
+import type { Replica } from "../core/replica/replica.ts";
 import type { PartitionLeader } from "../server/partition_leader.ts";
 import type { DatabaseAccess } from "./host.ts";
 import { RetryLoop } from "./retry_loop.ts";

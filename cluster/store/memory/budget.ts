@@ -3,10 +3,10 @@ import { burdenedMembers, limitedZones } from "../../coordination/core/replicas/
 import { type MemberId, nameOf, type State } from "../../coordination/core/state.ts";
 import type { MemberContext } from "../../coordination/member_context.ts";
 import { flag, listOf, number, record, text } from "../../../kit/pure/shapes.ts";
-import { type ConsumerPressures, MANAGED_CONSUMERS } from "../core/consumers.ts";
+import { type ConsumerPressures, MANAGED_CONSUMERS } from "../core/memory/consumers.ts";
 import { storeNamespace } from "../core/keys.ts";
-import { largeConsumers, managedPressuresOf } from "../core/reserve.ts";
-import { REPAIR_LIMIT_SHARE, THRESHOLDS } from "../core/thresholds.ts";
+import { largeConsumers, managedPressuresOf } from "../core/memory/reserve.ts";
+import { REPAIR_LIMIT_SHARE, THRESHOLDS } from "../core/memory/thresholds.ts";
 import type { Replicas } from "../server/replicas.ts";
 import { type Pressure, REPORT_PRESSURE } from "../wire/methods.ts";
 import {

@@ -7,9 +7,9 @@
  */
 import type { MemberRecord } from "../../coordination/core/state.ts";
 import type { MemberContext } from "../../coordination/member_context.ts";
-import { chooseVictims, fairBytesPerPartition } from "../core/lru.ts";
-import type { Replica } from "../core/replica.ts";
-import { THRESHOLDS } from "../core/thresholds.ts";
+import { chooseVictims, fairBytesPerPartition } from "../core/memory/lru.ts";
+import type { Replica } from "../core/replica/replica.ts";
+import { THRESHOLDS } from "../core/memory/thresholds.ts";
 import type { Assignments } from "../server/assignments.ts";
 import type { PartitionLeader } from "../server/partition_leader.ts";
 import type { StoreStats } from "../stats.ts";

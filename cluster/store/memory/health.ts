@@ -9,11 +9,11 @@ import {
   MANAGED_CONSUMERS,
   type ManagedConsumer,
   managedConsumerOf,
-} from "../core/consumers.ts";
+} from "../core/memory/consumers.ts";
 import { isCollectionKey } from "../core/keys.ts";
-import { managedPressuresOf } from "../core/reserve.ts";
-import { PORTIONS, THRESHOLDS } from "../core/thresholds.ts";
-import type { Usage } from "../core/usage.ts";
+import { managedPressuresOf } from "../core/memory/reserve.ts";
+import { PORTIONS, THRESHOLDS } from "../core/memory/thresholds.ts";
+import type { Usage } from "../core/memory/usage.ts";
 import type { Pressure } from "../wire/methods.ts";
 
 const MIB = 1024 * 1024;

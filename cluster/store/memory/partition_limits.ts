@@ -1,15 +1,15 @@
 import type { PartitionRecord } from "../../coordination/core/state.ts";
 import { MAX_CHANGE_BYTES, type RequestId } from "../core/change.ts";
-import { managedConsumerOf, NAMESPACE_RULES } from "../core/consumers.ts";
-import { isNamed } from "../core/deduplication.ts";
-import type { Limits } from "../core/executor.ts";
+import { managedConsumerOf, NAMESPACE_RULES } from "../core/memory/consumers.ts";
+import { isNamed } from "../core/replica/deduplication.ts";
+import type { Limits } from "../core/leader/executor.ts";
 import { isGrouped, namespaceOf } from "../core/keys.ts";
-import { heapShareBytes } from "../core/log_retention.ts";
+import { heapShareBytes } from "../core/memory/log_retention.ts";
 import { REFUSED, type Refused } from "../core/operation.ts";
-import type { Replica } from "../core/replica.ts";
-import { fitsReserve } from "../core/reserve.ts";
-import { PORTIONS } from "../core/thresholds.ts";
-import type { Usage } from "../core/usage.ts";
+import type { Replica } from "../core/replica/replica.ts";
+import { fitsReserve } from "../core/memory/reserve.ts";
+import { PORTIONS } from "../core/memory/thresholds.ts";
+import type { Usage } from "../core/memory/usage.ts";
 import type { Pressure } from "../wire/methods.ts";
 import { ALL_DATA, type MemoryBudget } from "./budget.ts";
 

@@ -9,7 +9,7 @@ import { burdenedMembers, replicaCountOf } from "../../coordination/core/replica
 import { type MemberId, nameOf, type State } from "../../coordination/core/state.ts";
 import { exceeds } from "../../coordination/placement/shares.ts";
 import { storeNamespace } from "../core/keys.ts";
-import type { Usage } from "../core/usage.ts";
+import type { Usage } from "../core/memory/usage.ts";
 import type { Replicas } from "../server/replicas.ts";
 
 /** Writes fail again if no replica has left a full member for this long. */

@@ -13,8 +13,8 @@ import {
   type State,
 } from "../../coordination/core/state.ts";
 import type { Clock } from "../../../kit/clock.ts";
-import type { Assignment, ReplicaId } from "../core/messages.ts";
-import type { Timeline, TimelineSource } from "../core/timelines.ts";
+import type { Assignment, ReplicaId } from "../core/replication/messages.ts";
+import type { Timeline, TimelineSource } from "../core/replication/timelines.ts";
 
 export function replicaId({ member, addedVersion }: ReplicaRecord): ReplicaId {
   return `${member}#${addedVersion}`;

@@ -2,7 +2,7 @@
 import { assertEquals } from "@std/assert";
 import { describe, it } from "node:test";
 import { NO_STATE } from "../../coordination/core/state.ts";
-import { Append } from "../core/messages.ts";
+import { Append } from "../core/replication/messages.ts";
 import { Assignments } from "./assignments.ts";
 import { Comparisons } from "./comparisons.ts";
 import { Replicas } from "./replicas.ts";

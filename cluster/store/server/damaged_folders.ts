@@ -8,9 +8,14 @@ import type { Aside } from "../../coordination/storage/aside.ts";
 import type { FileSystem } from "../../../kit/files/file_system.ts";
 import type { Logger } from "../../../kit/logger.ts";
 import type { Write } from "../core/change.ts";
-import type { WalRecord } from "../core/records.ts";
-import type { Replica } from "../core/replica.ts";
-import { findFork, hasCommit, type LeaderHistory, settlesChange } from "../core/timelines.ts";
+import type { WalRecord } from "../core/replica/records.ts";
+import type { Replica } from "../core/replica/replica.ts";
+import {
+  findFork,
+  hasCommit,
+  type LeaderHistory,
+  settlesChange,
+} from "../core/replication/timelines.ts";
 import { journalFiles } from "../wal/folder.ts";
 import { replayReadOnly } from "../wal/read_only.ts";
 import type { DataPlane } from "./data_plane.ts";

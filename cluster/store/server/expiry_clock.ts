@@ -9,7 +9,7 @@ import {
   MIN_VOTERS,
   voteOnClocks,
 } from "../core/clock_vote.ts";
-import type { LeaderTime } from "../core/leader.ts";
+import type { LeaderTime } from "../core/leader/leader.ts";
 import { WALL_TIME } from "../wire/methods.ts";
 
 const CHECK_INTERVAL_MS = 10_000;

@@ -14,8 +14,8 @@ import {
   type ReplicaRequest,
   type ReplicaResponse,
   type SnapshotStart,
-} from "../core/messages.ts";
-import type { LeaderHistory } from "../core/timelines.ts";
+} from "../core/replication/messages.ts";
+import type { LeaderHistory } from "../core/replication/timelines.ts";
 import type { MemoryBudget } from "../memory/budget.ts";
 import { type Assignments, parseReplicaId, replicaId } from "./assignments.ts";
 import type { Proposals } from "./proposals.ts";

@@ -1,5 +1,5 @@
 /**
- * Keeps reads going when all members restart with full disks; see `core/read_comparison.ts`.
+ * Keeps reads going when all members restart with full disks; see `core/replication/read_comparison.ts`.
  *
  * @module
  */
@@ -13,8 +13,8 @@ import {
   readCompared,
   reportTail,
   type TailReport,
-} from "../core/read_comparison.ts";
-import { timelinesShape } from "../core/timelines.ts";
+} from "../core/replication/read_comparison.ts";
+import { timelinesShape } from "../core/replication/timelines.ts";
 import type { LeaderHost, PartitionLeader } from "./partition_leader.ts";
 
 interface TailRequest extends LeaderLog {

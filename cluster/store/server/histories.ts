@@ -6,7 +6,7 @@
  */
 import type { MemberContext } from "../../coordination/member_context.ts";
 import { count, listOf, nullable, record } from "../../../kit/pure/shapes.ts";
-import { type LeaderHistory, timelinesShape } from "../core/timelines.ts";
+import { type LeaderHistory, timelinesShape } from "../core/replication/timelines.ts";
 import { HISTORIES, type HistoryQuery } from "../wire/methods.ts";
 import type { Assignments } from "./assignments.ts";
 import type { PartitionLeader } from "./partition_leader.ts";

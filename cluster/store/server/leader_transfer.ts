@@ -6,7 +6,7 @@ import {
   type ReplicaResponse,
   type SnapshotChunk,
   type SnapshotStart,
-} from "../core/messages.ts";
+} from "../core/replication/messages.ts";
 import type { LeaderHost, PartitionLeader } from "./partition_leader.ts";
 import { transferSnapshot } from "./snapshot_transfer.ts";
 

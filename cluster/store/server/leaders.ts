@@ -4,7 +4,7 @@
  * @module
  */
 import { refusesFirstWrite } from "../../coordination/core/replicas/stand_ins.ts";
-import { TICK_MS } from "../core/leader.ts";
+import { TICK_MS } from "../core/leader/leader.ts";
 import type { Database } from "../database/database.ts";
 import { type LeaderHost, PartitionLeader } from "./partition_leader.ts";
 

@@ -10,9 +10,9 @@ import { memberOf, NO_STATE, type State } from "../../coordination/core/state.ts
 import type { MemberContext } from "../../coordination/member_context.ts";
 import { MAX_SKEW_MS } from "../core/clock_vote.ts";
 import type { Survey, Value } from "../core/operation.ts";
-import { Prefix } from "../core/prefix.ts";
-import type { Replica } from "../core/replica.ts";
-import { encodePartitions, survey } from "../core/survey.ts";
+import { Prefix } from "../core/prefixes/prefix.ts";
+import type { Replica } from "../core/replica/replica.ts";
+import { encodePartitions, survey } from "../core/prefixes/survey.ts";
 import type { ExpiryClock } from "./expiry_clock.ts";
 import type { Replicas } from "./replicas.ts";
 

@@ -1,21 +1,26 @@
 import { blankOf } from "../../../kit/pure/blank.ts";
-import { ClientRequest, type PolicyCheck } from "../core/executor.ts";
+import { ClientRequest, type PolicyCheck } from "../core/leader/executor.ts";
 import { Envelope } from "../wire/methods.ts";
 import type { MemberContext } from "../../coordination/member_context.ts";
 import type { Callback } from "../../../transport/rpc/method.ts";
 import { fitsMessage, type Write } from "../core/change.ts";
-import { Leader, type LeaderEffect, type LeaderInput, type LeaderTime } from "../core/leader.ts";
+import {
+  Leader,
+  type LeaderEffect,
+  type LeaderInput,
+  type LeaderTime,
+} from "../core/leader/leader.ts";
 import {
   type Append,
   type Assignment,
   type ReplicaId,
   type ReplicaRequest,
   type ReplicaResponse,
-} from "../core/messages.ts";
+} from "../core/replication/messages.ts";
 import { type Operation, REFUSED, type Result } from "../core/operation.ts";
-import type { Replica } from "../core/replica.ts";
-import { pagesOfGroup } from "../core/tombstones.ts";
-import type { WriteDelay } from "../core/write_delay.ts";
+import type { Replica } from "../core/replica/replica.ts";
+import { pagesOfGroup } from "../core/replica/tombstones.ts";
+import type { WriteDelay } from "../core/replication/write_delay.ts";
 import type { MemoryBudget } from "../memory/budget.ts";
 import { PartitionLimits } from "../memory/partition_limits.ts";
 import type { GroupEntries, PartitionData, Refusal } from "../partition_data.ts";

@@ -2,8 +2,8 @@ import type { Command, PartitionChange } from "../../coordination/core/commands.
 import { refusesFirstWrite } from "../../coordination/core/replicas/stand_ins.ts";
 import { hasLastEstablishedReplica } from "../../coordination/core/replicas/probation.ts";
 import type { MemberContext } from "../../coordination/member_context.ts";
-import type { Assignment } from "../core/messages.ts";
-import type { Proposal } from "../core/replicator.ts";
+import type { Assignment } from "../core/replication/messages.ts";
+import type { Proposal } from "../core/replication/replicator.ts";
 import { parseReplicaId } from "./assignments.ts";
 
 const WIDEN_AT_PARTITIONS = 32;

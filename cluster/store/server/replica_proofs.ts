@@ -11,8 +11,8 @@ import {
   nameOf,
   type State,
 } from "../../coordination/core/state.ts";
-import type { SnapshotStart } from "../core/messages.ts";
-import { findFork, hasCommit, type LeaderHistory } from "../core/timelines.ts";
+import type { SnapshotStart } from "../core/replication/messages.ts";
+import { findFork, hasCommit, type LeaderHistory } from "../core/replication/timelines.ts";
 import { parseReplicaId, replicaId } from "./assignments.ts";
 import type { LocalReplica, Placed } from "./replicas.ts";
 

@@ -11,13 +11,17 @@ import {
 } from "../../coordination/core/deletion.ts";
 import { assert } from "../../../kit/pure/assert.ts";
 import type { Change } from "../core/change.ts";
-import { hasRoomForTransfers, retainedBytes, retainedChanges } from "../core/log_retention.ts";
-import type { ReplicaId } from "../core/messages.ts";
-import type { WalRecord } from "../core/records.ts";
-import { Replica } from "../core/replica.ts";
-import { recordsOf } from "../core/snapshot.ts";
-import { type Fork, settlesChange } from "../core/timelines.ts";
-import { Usage } from "../core/usage.ts";
+import {
+  hasRoomForTransfers,
+  retainedBytes,
+  retainedChanges,
+} from "../core/memory/log_retention.ts";
+import type { ReplicaId } from "../core/replication/messages.ts";
+import type { WalRecord } from "../core/replica/records.ts";
+import { Replica } from "../core/replica/replica.ts";
+import { recordsOf } from "../core/replica/snapshot.ts";
+import { type Fork, settlesChange } from "../core/replication/timelines.ts";
+import { Usage } from "../core/memory/usage.ts";
 import { keyHash } from "../table/hash.ts";
 import { ENTRY_OVERHEAD_BYTES } from "../table/table.ts";
 import type { Journal, JournalContent } from "../wal/journal.ts";

@@ -8,7 +8,7 @@ import { Envelope } from "../wire/methods.ts";
 import { refusesFirstWrite } from "../../coordination/core/replicas/stand_ins.ts";
 import { type Callback, NoResponseError } from "../../../transport/rpc/method.ts";
 import { serviceNamespaceOf } from "../core/keys.ts";
-import type { ReplicaRequest, ReplicaResponse } from "../core/messages.ts";
+import type { ReplicaRequest, ReplicaResponse } from "../core/replication/messages.ts";
 import {
   ABSENT,
   AWAIT_COMMIT,
@@ -20,8 +20,8 @@ import {
   type Result,
   unlogged,
 } from "../core/operation.ts";
-import { Prefix } from "../core/prefix.ts";
-import { survey, type Surveyed } from "../core/survey.ts";
+import { Prefix } from "../core/prefixes/prefix.ts";
+import { survey, type Surveyed } from "../core/prefixes/survey.ts";
 import { END_CURSOR } from "../table/table.ts";
 import type { PeerHandlers } from "../wire/peers.ts";
 import type { Follower } from "./follower.ts";

@@ -1,9 +1,9 @@
 import type { Clock } from "../../../kit/clock.ts";
 import { pause } from "../../../kit/scheduling/clock_waits.ts";
-import type { SnapshotChunk, SnapshotStart } from "../core/messages.ts";
-import type { Replica } from "../core/replica.ts";
-import { chunksOf } from "../core/snapshot.ts";
-import type { WriteDelay } from "../core/write_delay.ts";
+import type { SnapshotChunk, SnapshotStart } from "../core/replication/messages.ts";
+import type { Replica } from "../core/replica/replica.ts";
+import { chunksOf } from "../core/replica/snapshot.ts";
+import type { WriteDelay } from "../core/replication/write_delay.ts";
 import type { TransferLink } from "./transfer_links.ts";
 
 /** Options of {@link transferSnapshot}. */

@@ -4,7 +4,7 @@ import { describe, it } from "node:test";
 import { pause } from "../../../kit/scheduling/clock_waits.ts";
 import { VirtualClock } from "../../../tests/support/virtual_clock.ts";
 import { newReplica } from "../core/_harness.ts";
-import { WriteDelay } from "../core/write_delay.ts";
+import { WriteDelay } from "../core/replication/write_delay.ts";
 import { transferSnapshot } from "./snapshot_transfer.ts";
 import { TransferLinks } from "./transfer_links.ts";
 

@@ -2,7 +2,7 @@ import type { Clock } from "../../../kit/clock.ts";
 import type { Faults } from "../../../kit/faults.ts";
 import type { Write } from "../core/change.ts";
 import { TOMBSTONES } from "../core/keys.ts";
-import { hiddenDeletions } from "../core/tombstones.ts";
+import { hiddenDeletions } from "../core/replica/tombstones.ts";
 import type { ExpiryClock } from "./expiry_clock.ts";
 import type { PartitionLeader } from "./partition_leader.ts";
 import type { Replicas } from "./replicas.ts";

@@ -1,5 +1,5 @@
 import type { Clock } from "../../../kit/clock.ts";
-import { ChunkWindow } from "../core/chunk_window.ts";
+import { ChunkWindow } from "../core/replication/chunk_window.ts";
 
 /** Below this round trip, transfers are limited by the processor, and a window would take that from writes. */
 const DISTANT_MS = 4;

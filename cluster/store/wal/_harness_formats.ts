@@ -6,8 +6,8 @@
  */
 import { Buffer } from "node:buffer";
 import { writeAtomically } from "../../../kit/files/file_system.ts";
-import { timelineOf } from "../core/timelines.ts";
-import { unpackChange, type WalRecord } from "../core/records.ts";
+import { timelineOf } from "../core/replication/timelines.ts";
+import { unpackChange, type WalRecord } from "../core/replica/records.ts";
 import { type Body, BodyEncoder, decodeBody } from "./batch_body.ts";
 import { BatchReader, decodeHeader, encodeBatch } from "./batches.ts";
 import { type Folder, journalFiles } from "./folder.ts";

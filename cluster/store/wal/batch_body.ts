@@ -6,7 +6,7 @@
  */
 import type { Buffer } from "node:buffer";
 import { Reader, Writer } from "../../../transport/rpc/encoding.ts";
-import type { WalRecord } from "../core/records.ts";
+import type { WalRecord } from "../core/replica/records.ts";
 import { recordCodec } from "./record_codec.ts";
 
 /** The parts of a batch's content. */

@@ -4,7 +4,7 @@
  * @module
  */
 import type { FileSystem } from "../../../kit/files/file_system.ts";
-import type { WalRecord } from "../core/records.ts";
+import type { WalRecord } from "../core/replica/records.ts";
 import { decodeBody } from "./batch_body.ts";
 import { BatchReader, decodeHeader, type FileHeader, LATEST_FORMAT } from "./batches.ts";
 

@@ -7,7 +7,7 @@ import { abortable } from "@std/async";
 import type { Aside } from "../../coordination/storage/aside.ts";
 import { errorCode } from "../../../kit/files/file_system.ts";
 import type { Logger } from "../../../kit/logger.ts";
-import type { WalRecord } from "../core/records.ts";
+import type { WalRecord } from "../core/replica/records.ts";
 import { type Body, BodyEncoder } from "./batch_body.ts";
 import { recover, type Recovered, removeObsolete } from "./folder.ts";
 import { LogFile, type LogFileOptions } from "./log_file.ts";

@@ -4,7 +4,7 @@
  * @module
  */
 import { errorCode, type FileSystem } from "../../../kit/files/file_system.ts";
-import type { WalRecord } from "../core/records.ts";
+import type { WalRecord } from "../core/replica/records.ts";
 import { DamagedFileError, type Folder, recover } from "./folder.ts";
 
 /** The files of a journal whose names have a prefix, which may be empty. */

@@ -6,8 +6,8 @@
  */
 import type { Codec, Reader, Writer } from "../../../transport/rpc/encoding.ts";
 import type { Write } from "../core/change.ts";
-import type { SnapshotEntry } from "../core/messages.ts";
-import type { PackedChange, WalRecord } from "../core/records.ts";
+import type { SnapshotEntry } from "../core/replication/messages.ts";
+import type { PackedChange, WalRecord } from "../core/replica/records.ts";
 import { entriesCodec, writesCodec } from "../wire/entry_codec.ts";
 
 const JSON_RECORD = 0, CHANGE = 1, COMMIT = 2, ENTRIES = 3;

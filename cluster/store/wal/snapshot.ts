@@ -1,4 +1,4 @@
-import type { WalRecord } from "../core/records.ts";
+import type { WalRecord } from "../core/replica/records.ts";
 import { type Body, BodyEncoder } from "./batch_body.ts";
 import { encodeBatch, encodeHeader } from "./batches.ts";
 import type { Folder } from "./folder.ts";

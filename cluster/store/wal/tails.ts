@@ -7,7 +7,7 @@
 import { Buffer } from "node:buffer";
 import { writeAtomically } from "../../../kit/files/file_system.ts";
 import type { Change } from "../core/change.ts";
-import { packChange, type WalRecord } from "../core/records.ts";
+import { packChange, type WalRecord } from "../core/replica/records.ts";
 import { BodyEncoder } from "./batch_body.ts";
 import { encodeBatch, encodeHeader } from "./batches.ts";
 import type { Folder } from "./folder.ts";

@@ -7,7 +7,7 @@
 import { tuple } from "../../../kit/pure/tuple.ts";
 import type { Codec } from "../../../transport/rpc/encoding.ts";
 import { KEEP_VALUE, type Write } from "../core/change.ts";
-import type { SnapshotEntry } from "../core/messages.ts";
+import type { SnapshotEntry } from "../core/replication/messages.ts";
 
 export const writesCodec: Codec<readonly Write[]> = {
   write(writer, writes) {

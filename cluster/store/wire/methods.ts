@@ -7,10 +7,10 @@ import { blankOf } from "../../../kit/pure/blank.ts";
 import type { Revoked } from "../../coordination/core/commands.ts";
 import type { Codec } from "../../../transport/rpc/encoding.ts";
 import { jsonMethod, type Method } from "../../../transport/rpc/method.ts";
-import type { ReplicaRequest, ReplicaResponse } from "../core/messages.ts";
+import type { ReplicaRequest, ReplicaResponse } from "../core/replication/messages.ts";
 import type { Operation, Result } from "../core/operation.ts";
-import type { ConsumerPressures } from "../core/consumers.ts";
-import type { LeaderHistory } from "../core/timelines.ts";
+import type { ConsumerPressures } from "../core/memory/consumers.ts";
+import type { LeaderHistory } from "../core/replication/timelines.ts";
 import { operationCodec, resultCodec } from "./operation_codec.ts";
 import { replicaRequestCodec, replicaResponseCodec } from "./replication_codec.ts";
 

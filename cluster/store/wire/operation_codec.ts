@@ -1,7 +1,7 @@
 import { tuple } from "../../../kit/pure/tuple.ts";
 import type { Codec } from "../../../transport/rpc/encoding.ts";
 import type { RequestId } from "../core/change.ts";
-import { isNamed } from "../core/deduplication.ts";
+import { isNamed } from "../core/replica/deduplication.ts";
 import {
   done,
   type Operation,

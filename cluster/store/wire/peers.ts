@@ -1,6 +1,6 @@
 import type { MemberRpc } from "../../../transport/rpc/member_rpc.ts";
 import type { Callback } from "../../../transport/rpc/method.ts";
-import type { ReplicaRequest, ReplicaResponse } from "../core/messages.ts";
+import type { ReplicaRequest, ReplicaResponse } from "../core/replication/messages.ts";
 import { type Operation, REFUSED, type Result } from "../core/operation.ts";
 import { type Envelope, EXECUTE, REPLICATE } from "./methods.ts";
 

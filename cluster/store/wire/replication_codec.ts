@@ -5,8 +5,8 @@
  */
 import type { Codec, Reader, Writer } from "../../../transport/rpc/encoding.ts";
 import { Change } from "../core/change.ts";
-import type { Append, ReplicaRequest, ReplicaResponse } from "../core/messages.ts";
-import { timelinesShape } from "../core/timelines.ts";
+import type { Append, ReplicaRequest, ReplicaResponse } from "../core/replication/messages.ts";
+import { timelinesShape } from "../core/replication/timelines.ts";
 import { entriesCodec, writesCodec } from "./entry_codec.ts";
 import { requestIdCodec } from "./operation_codec.ts";
 

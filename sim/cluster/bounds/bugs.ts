@@ -14,7 +14,7 @@ export const boundsBugs: readonly ClusterBug[] = [
     "< MAX_VISITS",
   ]),
   tripping("flow was accepted", "change-size-unchecked", "A change of any size is appended.", [
-    "cluster/store/core/executor.ts",
+    "cluster/store/core/leader/executor.ts",
     "fitsMessage(outcome, this.#options.limits.maxChangeBytes)",
     "true",
   ]),

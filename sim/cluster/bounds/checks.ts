@@ -6,7 +6,7 @@
 import { Cluster } from "../../../cluster/mod.ts";
 import { memory } from "../../../cluster/coordination/memory/memory.ts";
 import { LAST_TOKEN } from "../../../cluster/services/queues/core/records.ts";
-import type { Entries } from "../../../cluster/store/core/entries.ts";
+import type { Entries } from "../../../cluster/store/core/replica/entries.ts";
 import { synchronizeClocks } from "../clocks.ts";
 import { onEngineStart, PARTITIONS, type Process, replicaOf, TIMES } from "../process.ts";
 import { isFull } from "../store/budget.ts";

@@ -10,7 +10,7 @@ function tripping(trips: string, ...planted: Parameters<typeof bug>): ClusterBug
 /** At least one bug for each guarantee of BullMQ's backend. */
 export const bullmqBugs: readonly ClusterBug[] = [
   tripping("was lost", "batch-acknowledged-early", "A leader responds before the commit.", [
-    "cluster/store/core/executor.ts",
+    "cluster/store/core/leader/executor.ts",
     "done(response, position, epoch), position);",
     "done(response, position, epoch), 0);",
   ]),

@@ -28,7 +28,7 @@ export const diskBugs: readonly ClusterBug[] = [
       "loaded-replica-serves",
       "A data log that has lost its end serves without a comparison.",
       [
-        "cluster/store/core/replica.ts",
+        "cluster/store/core/replica/replica.ts",
         "this.isUncompared = true;",
         "",
       ],

@@ -4,7 +4,7 @@
  * @module
  */
 import { KEEP_VALUE } from "../../../cluster/store/core/change.ts";
-import { type ReplicaRecord, type WalRecord } from "../../../cluster/store/core/records.ts";
+import { type ReplicaRecord, type WalRecord } from "../../../cluster/store/core/replica/records.ts";
 
 /** One write of one key in a partition's log. A `text` of `null` deletes the key. */
 export interface StoredWrite {

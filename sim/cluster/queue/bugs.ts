@@ -77,7 +77,7 @@ export const controlBugs: readonly ClusterBug[] = [
     "",
   ]),
   bug("call-order-unchecked", "A leader appends a pipelined add before its predecessor.", [
-    "cluster/store/core/executor.ts",
+    "cluster/store/core/leader/executor.ts",
     "!this.#order.isNext(stamp)",
     'type !== "call" && !this.#order.isNext(stamp)',
   ]),

@@ -3,9 +3,9 @@ import { runDrills } from "../hits/drills.ts";
 import { Hits } from "../hits/workload.ts";
 import type { Scenario } from "../scenario.ts";
 
-const HITS = "cluster/store/core/pending_hits.ts";
-const EXECUTOR = "cluster/store/core/executor.ts";
-const LEADER = "cluster/store/core/leader.ts";
+const HITS = "cluster/store/core/leader/pending_hits.ts";
+const EXECUTOR = "cluster/store/core/leader/executor.ts";
+const LEADER = "cluster/store/core/leader/leader.ts";
 const ROUTER = "cluster/store/server/router.ts";
 
 const bugs: readonly ClusterBug[] = [
@@ -26,7 +26,7 @@ const bugs: readonly ClusterBug[] = [
       "false",
     ]),
     bug("pending-client-forgotten", "A heartbeat forgets the numbers of pending hits.", [
-      "cluster/store/core/log_tail.ts",
+      "cluster/store/core/leader/log_tail.ts",
       "hits.hasClient(client)",
       "false",
     ]),

@@ -51,12 +51,12 @@ const bugs: readonly ClusterBug[] = [
     "version: this.#own.version",
   ]),
   bug("reads-wait-for-commit", "A new leader serves no read before it commits.", "no progress", [
-    "cluster/store/core/executor.ts",
+    "cluster/store/core/leader/executor.ts",
     "if (isCertain && committed.expiresAtMs > now.expiryMs) this.#respond(caller, committed, 0);",
     "if (isCertain && committed.expiresAtMs > now.expiryMs) this.#respond(caller, committed, this.#readyIndex);",
   ]),
   bug("reads-uncommitted", "A read shows a change that is not committed.", "takes effect", [
-    "cluster/store/core/executor.ts",
+    "cluster/store/core/leader/executor.ts",
     "this.#respondToRead(caller, value, this.#tail.pendingIndex(key));",
     "this.#respondToRead(caller, value, 0);",
   ]),

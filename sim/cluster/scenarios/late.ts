@@ -49,7 +49,7 @@ export const scenario: Scenario = {
     ]),
     ...tripping("an abandoned shift", [
       bug("late-shift-runs", "A leader runs a procedure's call that its client has given up.", [
-        "cluster/store/core/executor.ts",
+        "cluster/store/core/leader/executor.ts",
         "if (request === undefined) return this.#respond(caller, REFUSED.unsupported, 0);",
         'if (request === undefined) return this.#respond(caller, REFUSED.unsupported, 0); if (type === "call" && input.operation.text?.includes("shift")) return this.#call(input, now);',
       ]),

@@ -4,7 +4,7 @@ import type { Scenario } from "../scenario.ts";
 
 const CORE = "adapters/rate-limit/core/local_counts.ts";
 const HOLDER = "adapters/rate-limit/share_holder.ts";
-const LEADER = "cluster/store/core/window_count.ts";
+const LEADER = "cluster/store/core/leader/window_count.ts";
 
 const bugs: readonly ClusterBug[] = [
   ...tripping("counted too high", [

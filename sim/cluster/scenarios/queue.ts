@@ -24,7 +24,7 @@ export const scenario: Scenario = {
       "call-acknowledged-before-commit",
       "A leader responds to a queue's command before it is committed.",
       [
-        "cluster/store/core/executor.ts",
+        "cluster/store/core/leader/executor.ts",
         "done(response, position, epoch), position);",
         "done(response, position, epoch), 0);",
       ],
@@ -33,7 +33,7 @@ export const scenario: Scenario = {
       "call-executed-twice",
       "A command that is retried at a new leader is executed again.",
       [
-        "cluster/store/core/executor.ts",
+        "cluster/store/core/leader/executor.ts",
         "if (!this.#tail.isFirstSeen(request) &&",
         'if (type !== "call" && !this.#tail.isFirstSeen(request) &&',
       ],

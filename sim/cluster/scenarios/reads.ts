@@ -54,7 +54,7 @@ export const scenario: Scenario = {
       "false",
     ]),
     bug("revocation-ignored", "A leader commits while a removed replica holds a read lease.", [
-      "cluster/store/core/replicator.ts",
+      "cluster/store/core/replication/replicator.ts",
       "if (this.assignment.isRevoking)",
       "if (false)",
     ]),
@@ -66,7 +66,7 @@ export const scenario: Scenario = {
     bug(
       "unconfirmed-replica-read",
       "A restarted follower serves reads before its log is checked.",
-      ["cluster/store/core/replica.ts", "return isChecked && ", "return "],
+      ["cluster/store/core/replica/replica.ts", "return isChecked && ", "return "],
     ),
     bug("read-near-expiry", "A follower decides on an entry that is about to expire.", [
       READS,

@@ -10,11 +10,11 @@ export const scenario: Scenario = {
       name: "divergence-ignored",
       what: "A follower acknowledges changes at positions where it has committed others.",
       patches: [{
-        file: "cluster/store/core/replica.ts",
+        file: "cluster/store/core/replica/replica.ts",
         search: "if (position > log.commitIndex) return false;",
         replace: "if (position >= 0) return false;",
       }, {
-        file: "cluster/store/core/replica.ts",
+        file: "cluster/store/core/replica/replica.ts",
         search: "if (sharedIndex < this.log.commitIndex) return false;",
         replace: "",
       }],
@@ -23,7 +23,7 @@ export const scenario: Scenario = {
       name: "rewound-leader-wins",
       what: "A leader with a rewound disk overwrites followers that have committed more.",
       patches: [{
-        file: "cluster/store/core/replicator.ts",
+        file: "cluster/store/core/replication/replicator.ts",
         search: 'isAhead ? "yield" : "lost"',
         replace: '"lost"',
       }],
@@ -33,7 +33,7 @@ export const scenario: Scenario = {
       what: "A restored leader overwrites a write whose commit its followers have not learned.",
       trips: "is lost",
       patches: [{
-        file: "cluster/store/core/replica.ts",
+        file: "cluster/store/core/replica/replica.ts",
         search: "if (this.#isAheadOf(append))",
         replace: "if (false)",
       }],

@@ -42,7 +42,7 @@ const bugs: readonly ClusterBug[] = [
     trips: "stalled engine",
   },
   bug("stripe-not-raised", "A change does not end the cached reads of its key.", [
-    "cluster/store/core/replica.ts",
+    "cluster/store/core/replica/replica.ts",
     "readers.invalidate(write[0])",
     "void write",
   ]),

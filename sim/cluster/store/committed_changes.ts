@@ -1,7 +1,7 @@
 import { NO_STATE, type State } from "../../../cluster/coordination/core/state.ts";
 import type { Replicas } from "../../../cluster/store/server/replicas.ts";
 import type { Mark } from "../../../cluster/store/core/change.ts";
-import type { Replica } from "../../../cluster/store/core/replica.ts";
+import type { Replica } from "../../../cluster/store/core/replica/replica.ts";
 import { replicaId } from "../../../cluster/store/server/assignments.ts";
 import { onEngineStart, type Process } from "../process.ts";
 import type { Workload } from "../scenario.ts";

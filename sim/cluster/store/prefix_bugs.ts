@@ -1,13 +1,13 @@
 import { bug, type ClusterBug } from "../../planted/cluster.ts";
 
 const CALLS = "cluster/store/caller/prefix_calls.ts";
-const SURVEY = "cluster/store/core/survey.ts";
+const SURVEY = "cluster/store/core/prefixes/survey.ts";
 
 /** The bugs of surveys and of unlogged attempts. */
 export const prefixBugs: readonly ClusterBug[] = [
   {
     ...bug("retry-unlogged", "The retry of a `clear` without matches leaves no record.", [
-      "cluster/store/core/executor.ts",
+      "cluster/store/core/leader/executor.ts",
       "return isFirstAttempt && ",
       "return ",
     ]),
@@ -68,7 +68,7 @@ export const prefixBugs: readonly ClusterBug[] = [
   ]),
   {
     ...bug("prefix-table-misses-write", "The table of prefixes does not learn of a new key.", [
-      "cluster/store/core/prefix_index.ts",
+      "cluster/store/core/prefixes/prefix_index.ts",
       "this.#column?.added(place);",
       "",
     ]),
@@ -79,7 +79,7 @@ export const prefixBugs: readonly ClusterBug[] = [
       "prefix-table-forgets-sibling",
       "One deletion removes a prefix that other keys still have.",
       [
-        "cluster/store/core/prefix_table.ts",
+        "cluster/store/core/prefixes/prefix_table.ts",
         "this.#nextRowOf(column, row) > row",
         "true",
       ],
@@ -88,7 +88,7 @@ export const prefixBugs: readonly ClusterBug[] = [
   },
   {
     ...bug("replica-stays-quiet", "A local `list` skips a replica that has an uncommitted key.", [
-      "cluster/store/core/replica.ts",
+      "cluster/store/core/replica/replica.ts",
       "this.#usage.isQuiet[this.#partition] = false;",
       "",
     ]),

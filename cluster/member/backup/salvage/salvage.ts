@@ -8,9 +8,13 @@ import { NO_STATE } from "../../../coordination/core/state.ts";
 import { versionAt, VERSIONS_PER_SECOND } from "../../../coordination/core/versions.ts";
 import { type Change, compareMarks, expiresAtMsOf } from "../../../store/core/change.ts";
 import { isGrouped, namespaceOf, TOMBSTONES } from "../../../store/core/keys.ts";
-import { chunksOf } from "../../../store/core/snapshot.ts";
-import type { Deletion } from "../../../store/core/tail_content.ts";
-import { findFork, type OwnHistory, settlesChange } from "../../../store/core/timelines.ts";
+import { chunksOf } from "../../../store/core/replica/snapshot.ts";
+import type { Deletion } from "../../../store/core/replica/tail_content.ts";
+import {
+  findFork,
+  type OwnHistory,
+  settlesChange,
+} from "../../../store/core/replication/timelines.ts";
 import type { Damage } from "../../../store/wal/read_only.ts";
 import type { Service } from "../../service.ts";
 import { encodeFrame, writeBackup } from "../format.ts";

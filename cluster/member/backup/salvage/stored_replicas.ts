@@ -1,6 +1,6 @@
 import { nodeFileSystem as files } from "../../../../kit/files/node_file_system.ts";
 import type { Change, Mark } from "../../../store/core/change.ts";
-import type { Replica } from "../../../store/core/replica.ts";
+import type { Replica } from "../../../store/core/replica/replica.ts";
 import { Replicas } from "../../../store/server/replicas.ts";
 import { type Damage, replayReadOnly } from "../../../store/wal/read_only.ts";
 import { TAIL_REPLICA } from "../../../store/wal/tails.ts";

@@ -5,7 +5,7 @@
  */
 import type { InventoryQuery } from "../../../../dashboard/core/inventory.ts";
 import type { StoreContext } from "../../../store/caller/member.ts";
-import type { Entries } from "../../../store/core/entries.ts";
+import type { Entries } from "../../../store/core/replica/entries.ts";
 
 /** Only a partition's leader reports its entries, so that each counts once. */
 export function ledEntries({ data }: StoreContext): readonly Entries[] {

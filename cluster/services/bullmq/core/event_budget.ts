@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { PORTIONS, THRESHOLDS } from "../../../store/core/thresholds.ts";
+import { PORTIONS, THRESHOLDS } from "../../../store/core/memory/thresholds.ts";
 import type { Memory } from "./memory.ts";
 import type { Transaction } from "./transaction.ts";
 

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { THRESHOLDS } from "../../../store/core/thresholds.ts";
+import { THRESHOLDS } from "../../../store/core/memory/thresholds.ts";
 import { isExhausted, isRestricted } from "./memory.ts";
 import { removesJobs, retentionOfJob, type Retentions } from "./options.ts";
 import type { Job, Queue } from "./queue.ts";

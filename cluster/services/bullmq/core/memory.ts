@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { THRESHOLDS } from "../../../store/core/thresholds.ts";
+import { THRESHOLDS } from "../../../store/core/memory/thresholds.ts";
 
 /** Ends a shortened string, and stands for a dropped one. */
 export const SHORTENED = "[shortened: memory budget full]";

@@ -6,7 +6,7 @@
 import { InvariantError } from "../../../../kit/pure/assert.ts";
 import { wordOf } from "../../../../kit/pure/words.ts";
 import type { Write } from "../../../store/core/change.ts";
-import type { Entries, Table } from "../../../store/core/entries.ts";
+import type { Entries, Table } from "../../../store/core/replica/entries.ts";
 import { BULLMQ } from "../../../store/core/keys.ts";
 import { type Claimed, countClaimable } from "./claims.ts";
 import { type Command, READS, WRITES } from "./commands.ts";

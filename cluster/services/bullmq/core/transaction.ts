@@ -1,6 +1,6 @@
 import { blankOf } from "../../../../kit/pure/blank.ts";
 import type { Write } from "../../../store/core/change.ts";
-import { PORTIONS } from "../../../store/core/thresholds.ts";
+import { PORTIONS } from "../../../store/core/memory/thresholds.ts";
 import type { Listeners } from "./listeners.ts";
 import type { Memory } from "./memory.ts";
 import { Queue } from "./queue.ts";

@@ -1,5 +1,5 @@
 import { BULLMQ, BULLMQ_NAMESPACE } from "../../../store/core/keys.ts";
-import { fitsReserve } from "../../../store/core/reserve.ts";
+import { fitsReserve } from "../../../store/core/memory/reserve.ts";
 import { ALL_DATA } from "../../../store/memory/budget.ts";
 import type { Replicas } from "../../../store/server/replicas.ts";
 import type { Pressure } from "../../../store/wire/methods.ts";

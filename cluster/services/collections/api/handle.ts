@@ -17,7 +17,7 @@ import { isLocal, STORES } from "../../../store/caller/endpoint.ts";
 import { delivered, type StoreHost } from "../../../store/caller/member.ts";
 import { type PolicyHandle, policyHandleOf } from "../../../store/caller/policy_handle.ts";
 import type { Listing } from "../../../store/caller/prefix_calls.ts";
-import { describeConsumer } from "../../../store/core/consumers.ts";
+import { describeConsumer } from "../../../store/core/memory/consumers.ts";
 import { storeNamespace } from "../../../store/core/keys.ts";
 import { ACTION, assertAvailable, COLLECTION_CALLS, type CollectionCalls } from "../calls.ts";
 import {

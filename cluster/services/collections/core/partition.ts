@@ -5,9 +5,9 @@
  */
 import { Queue } from "../../../../kit/pure/queue.ts";
 import { KEEP_VALUE, type Write, writeOf } from "../../../store/core/change.ts";
-import { current, type Now, type Outcome } from "../../../store/core/evaluate.ts";
+import { current, type Now, type Outcome } from "../../../store/core/leader/evaluate.ts";
 import { isCollectionKey } from "../../../store/core/keys.ts";
-import type { LogTail } from "../../../store/core/log_tail.ts";
+import type { LogTail } from "../../../store/core/leader/log_tail.ts";
 import type { Operation, Value } from "../../../store/core/operation.ts";
 import { Body, type BodyPlace, type Collection, type Inline, type Read } from "./collection.ts";
 import {

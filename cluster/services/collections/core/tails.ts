@@ -12,7 +12,7 @@ import {
   writeOf,
 } from "../../../store/core/change.ts";
 import { isCollectionKey, namespaceOf, parseStoreName } from "../../../store/core/keys.ts";
-import type { Deletion, TailContent } from "../../../store/core/tail_content.ts";
+import type { Deletion, TailContent } from "../../../store/core/replica/tail_content.ts";
 import { ListBody } from "./list.ts";
 import {
   type BodyRef,

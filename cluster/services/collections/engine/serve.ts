@@ -14,7 +14,7 @@ import {
   serveProcedure,
 } from "../../../member/procedures/procedure_host.ts";
 import type { StoreContext } from "../../../store/caller/member.ts";
-import { describeConsumer } from "../../../store/core/consumers.ts";
+import { describeConsumer } from "../../../store/core/memory/consumers.ts";
 import { COLLECTIONS, namespaceOf } from "../../../store/core/keys.ts";
 import type { Operation } from "../../../store/core/operation.ts";
 import type { Procedure } from "../../../store/core/procedure.ts";

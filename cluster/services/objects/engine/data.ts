@@ -6,7 +6,7 @@
 import type { StoreContext } from "../../../store/caller/member.ts";
 import { ALARMS, APPEND_MARK } from "../../../store/core/keys.ts";
 import { appendMarkOf, appendRecordOf } from "../stored_format.ts";
-import { PORTIONS, THRESHOLDS } from "../../../store/core/thresholds.ts";
+import { PORTIONS, THRESHOLDS } from "../../../store/core/memory/thresholds.ts";
 import type { PartitionData, Refusal } from "../../../store/partition_data.ts";
 import type { Endpoint, Returned } from "../../../coordination/engine.ts";
 

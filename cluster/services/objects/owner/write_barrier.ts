@@ -5,7 +5,7 @@
  * @module
  */
 import { maxWaitMs } from "../limits.ts";
-import { tombstoneOf } from "../../../store/core/tombstones.ts";
+import { tombstoneOf } from "../../../store/core/replica/tombstones.ts";
 import { alarmKey } from "./alarms.ts";
 import type { Output } from "./event.ts";
 import type { ObjectScope, PartitionScope } from "./scope.ts";

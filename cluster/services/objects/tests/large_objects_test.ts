@@ -1,7 +1,7 @@
 // @ts-nocheck: test code
 import { assert, assertEquals, assertLessOrEqual } from "@std/assert";
 import { describe, it } from "node:test";
-import { Entries } from "../../../store/core/entries.ts";
+import { Entries } from "../../../store/core/replica/entries.ts";
 import { TOMBSTONES } from "../../../store/core/keys.ts";
 import { LoadedStorage } from "../owner/loaded_storage.ts";
 import { range, TestCluster } from "./_harness.ts";

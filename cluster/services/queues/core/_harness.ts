@@ -1,7 +1,7 @@
 // @ts-nocheck: test code
 import type { QueuePolicy, QueueRecord } from "../../../coordination/core/state.ts";
 import { newReplica } from "../../../store/core/_harness.ts";
-import type { Entries } from "../../../store/core/entries.ts";
+import type { Entries } from "../../../store/core/replica/entries.ts";
 import {
   type Claimed,
   type ClaimScope,

@@ -1,4 +1,4 @@
-import { END_CURSOR, type Entries } from "../../../store/core/entries.ts";
+import { END_CURSOR, type Entries } from "../../../store/core/replica/entries.ts";
 import { TASKS } from "../../../store/core/keys.ts";
 import type { PartitionQueues } from "./partition_queues.ts";
 import {

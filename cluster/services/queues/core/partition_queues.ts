@@ -8,8 +8,8 @@ import { utf8Length } from "../../../../kit/pure/utf8_length.ts";
 import { MIN_CLIENT_SESSION } from "../../../coordination/core/sessions/client_sessions.ts";
 import type { QueueRecord } from "../../../coordination/core/state.ts";
 import type { Write } from "../../../store/core/change.ts";
-import type { Outcome } from "../../../store/core/evaluate.ts";
-import { THRESHOLDS } from "../../../store/core/thresholds.ts";
+import type { Outcome } from "../../../store/core/leader/evaluate.ts";
+import { THRESHOLDS } from "../../../store/core/memory/thresholds.ts";
 import { retryDelayMs } from "./backoff.ts";
 import {
   type AddRefusal,

@@ -2,8 +2,8 @@
 import { assert, assertEquals } from "@std/assert";
 import * as fc from "fast-check";
 import { describe, it } from "node:test";
-import { Entries } from "../../../store/core/entries.ts";
-import { Usage } from "../../../store/core/usage.ts";
+import { Entries } from "../../../store/core/replica/entries.ts";
+import { Usage } from "../../../store/core/memory/usage.ts";
 import { keyHash } from "../../../store/table/hash.ts";
 import { decodeCommand, encodeCommand } from "./commands.ts";
 import { loadTasks } from "./load.ts";

@@ -3,9 +3,9 @@
  *
  * @module
  */
-import { END_CURSOR } from "../../../store/core/entries.ts";
+import { END_CURSOR } from "../../../store/core/replica/entries.ts";
 import { TASK_STATES } from "../../../store/core/keys.ts";
-import type { LogTail } from "../../../store/core/log_tail.ts";
+import type { LogTail } from "../../../store/core/leader/log_tail.ts";
 import type { Claimed, FailedPage, FoundTask, Query, TaskOutcome } from "./commands.ts";
 import type { PartitionQueues } from "./partition_queues.ts";
 import {

@@ -6,7 +6,7 @@
  * @module
  */
 import { utf8Length } from "../../../../kit/pure/utf8_length.ts";
-import { PORTIONS, THRESHOLDS } from "../../../store/core/thresholds.ts";
+import { PORTIONS, THRESHOLDS } from "../../../store/core/memory/thresholds.ts";
 
 /**
  * A shortened error has at most this many bytes as JSON. The failed state then takes about as much

@@ -20,7 +20,7 @@ import { pauseAtMost } from "../../../../kit/scheduling/clock_waits.ts";
 import type { StoreContext } from "../../../store/caller/member.ts";
 import { TASKS } from "../../../store/core/keys.ts";
 import type { Procedure } from "../../../store/core/procedure.ts";
-import { THRESHOLDS } from "../../../store/core/thresholds.ts";
+import { THRESHOLDS } from "../../../store/core/memory/thresholds.ts";
 import { ALL_DATA } from "../../../store/memory/budget.ts";
 import type { PartitionLeader } from "../../../store/server/partition_leader.ts";
 import { type Command, decodeCommand, type Query, type Report } from "../core/commands.ts";

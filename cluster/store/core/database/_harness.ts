@@ -2,8 +2,8 @@
 import { Tables } from "../../../../sim/cluster/database/tables.ts";
 import { keyHash } from "../../table/hash.ts";
 import type { RequestId, Write } from "../change.ts";
-import { Replica } from "../replica.ts";
-import { Usage } from "../usage.ts";
+import { Replica } from "../replica/replica.ts";
+import { Usage } from "../memory/usage.ts";
 import { DatabaseReplica, type SizedWrite } from "./database_replica.ts";
 import { Load } from "./load.ts";
 import { PersistencePolicy } from "./policy.ts";

@@ -1,8 +1,8 @@
 import type { StoredRow } from "../../../coordination/core/persistence/partition_storage.ts";
 import { type Change, expiresAtMsOf, KEEP_VALUE, resultOf } from "../change.ts";
-import { isNamed, RETENTION_MS } from "../deduplication.ts";
-import type { ClientRecord, SnapshotChunk } from "../messages.ts";
-import type { Replica } from "../replica.ts";
+import { isNamed, RETENTION_MS } from "../replica/deduplication.ts";
+import type { ClientRecord, SnapshotChunk } from "../replication/messages.ts";
+import type { Replica } from "../replica/replica.ts";
 import { encodeClient, type Header } from "./header.ts";
 import type { PersistencePolicy } from "./policy.ts";
 

@@ -16,7 +16,7 @@ import type {
   StoredRow,
 } from "../../../coordination/core/persistence/partition_storage.ts";
 import { compareMarks, type Mark } from "../change.ts";
-import type { CommitGate, Replica } from "../replica.ts";
+import type { CommitGate, Replica } from "../replica/replica.ts";
 import { Batch } from "./batch.ts";
 import { decodeHeader, encodeHeader, type Header, MAX_POSITION_LAG, NO_HEADER } from "./header.ts";
 import type { PersistencePolicy } from "./policy.ts";

@@ -4,7 +4,7 @@ import { describe, it } from "node:test";
 import { seeded } from "../../../../kit/pure/_harness_seeded.ts";
 import { newReplica, TestLeader } from "../_harness.ts";
 import { KEEP_VALUE } from "../change.ts";
-import { namedRequest, RETENTION_MS } from "../deduplication.ts";
+import { namedRequest, RETENTION_MS } from "../replica/deduplication.ts";
 import { CLAIMS } from "../keys.ts";
 import { operation } from "../operation.ts";
 import { TestPartition } from "./_harness.ts";

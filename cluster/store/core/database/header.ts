@@ -1,5 +1,5 @@
 import type { Mark } from "../change.ts";
-import type { ClientRecord } from "../messages.ts";
+import type { ClientRecord } from "../replication/messages.ts";
 
 /** The mark in the database is never this far behind a position that was issued. */
 export const MAX_POSITION_LAG: number = 2 ** 24;

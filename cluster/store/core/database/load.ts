@@ -4,7 +4,7 @@ import type {
   PartitionWrite,
   StoredRow,
 } from "../../../coordination/core/persistence/partition_storage.ts";
-import type { Replica } from "../replica.ts";
+import type { Replica } from "../replica/replica.ts";
 import { copyId } from "./database_replica.ts";
 import { decodeClient, encodeHeader, type Header, MAX_POSITION_LAG, NO_HEADER } from "./header.ts";
 import type { PersistencePolicy } from "./policy.ts";

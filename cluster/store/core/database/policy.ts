@@ -1,5 +1,5 @@
 import type { Change } from "../change.ts";
-import { isNamed } from "../deduplication.ts";
+import { isNamed } from "../replica/deduplication.ts";
 import { CLAIMS, namespaceOf } from "../keys.ts";
 
 /** Which entries the database holds. */

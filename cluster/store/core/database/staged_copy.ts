@@ -1,6 +1,6 @@
 import type { StoredRow } from "../../../coordination/core/persistence/partition_storage.ts";
-import type { Replica } from "../replica.ts";
-import { chunksOf } from "../snapshot.ts";
+import type { Replica } from "../replica/replica.ts";
+import { chunksOf } from "../replica/snapshot.ts";
 import { Batch } from "./batch.ts";
 import type { Header } from "./header.ts";
 import type { PersistencePolicy } from "./policy.ts";
