@@ -12,7 +12,7 @@ export interface StoreContext extends MemberContext {
 /** The part of {@link StoreContext} that sends operations. A client has it too, without replicas. */
 export interface RequestContext
   extends Pick<Caller, "clock" | "defer" | "local" | "pacer" | "components" | "state"> {
-  readonly data: Pick<DataPlane, "level" | "stats"> & Partial<Pick<DataPlane, "localReads">>;
+  readonly data: Pick<DataPlane, "stats"> & Partial<Pick<DataPlane, "localReads">>;
   readonly requests: StoreCaller;
 }
 

@@ -143,7 +143,10 @@ async function hasEntries(context: StoreContext, name: string): Promise<boolean>
   }
 }
 
-/** With a database, a store's writes wait until the returned function is called. */
+/**
+ * With a database, a store's writes wait until the returned function is called. A client of release
+ * 0.7.0 relies on that, since it sends writes without waiting for its policy.
+ */
 function holdWrites({ data }: StoreContext, namespace: string): () => void {
   const pending = data.database?.pendingPolicies;
   pending?.set(namespace, (pending.get(namespace) ?? 0) + 1);

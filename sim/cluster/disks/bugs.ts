@@ -13,8 +13,8 @@ export const diskBugs: readonly ClusterBug[] = [
   {
     ...bug("persist-replaces-directory", "A lone member switches to `persist` without its data.", [
       "cluster/coordination/core/replicas/displaced.ts",
-      "if (profile.persists && profile.disk === undefined && state.persistence === undefined) {",
-      "if (false) {",
+      "const switches = profile.persists",
+      "const switches = false",
     ]),
     trips: "switch",
   },
