@@ -21,8 +21,6 @@ export interface Caller extends
   > {
   readonly local: Pick<LocalMember, "leaseMs" | "timing" | "failoverMs" | "hasQuorum">;
   readonly data: {
-    /** The protocol level of the data plane. */
-    readonly level: number;
     /** How far `wallMs` is ahead of the time by which entries expire; 0 unless the clock is wrong. */
     readonly clockSkewMs: number;
   };

@@ -48,7 +48,6 @@ export interface EngineStatus {
   readonly hasQuorum: boolean;
   /** The value of `COUNTER.lapses` for the leases in this batch and later ones. */
   readonly lapses: number;
-  readonly level: number;
   readonly clockSkewMs: number;
   readonly health: ClusterHealth;
   readonly startedMembers: readonly MemberId[];

@@ -57,7 +57,7 @@ export class ClientCaller implements ServiceClient<never> {
   readonly order: ClientOrder;
   readonly policies: ClientPolicies;
   readonly requests: StoreCaller;
-  readonly data: { level: number; readonly clockSkewMs: 0; readonly stats: StoreStats };
+  readonly data: { readonly clockSkewMs: 0; readonly stats: StoreStats };
   /** It has only the protocol level and the leaders. These three are set by the first link. */
   state: State = NO_STATE;
   local!: Caller["local"];
@@ -110,7 +110,6 @@ export class ClientCaller implements ServiceClient<never> {
     this.policies = new ClientPolicies(this.session, this.order);
     const route = this.#route.bind(this);
     const data = {
-      level: 0,
       clockSkewMs: 0 as const,
       stats: new StoreStats(),
       route,
@@ -214,7 +213,6 @@ export class ClientCaller implements ServiceClient<never> {
     this.#link = link;
     this.#routing = link.routing;
     const { hash, leaseMs, failoverMs, level, leaders } = link.routing;
-    this.data.level = level;
     // A client cannot tell a lost majority from a failover, so its calls never fail early.
     this.local = { leaseMs, failoverMs, timing: timingOf(leaseMs), hasQuorum: true };
     this.partition = partitioner(leaders.length, hash as "xxh64");

@@ -10,7 +10,8 @@ import {
   type Roster,
   type Routing,
 } from "../../member/relay/protocol.ts";
-import { MIN_PROTOCOL } from "../../coordination/core/levels.ts";
+import { needsMigration } from "../../coordination/core/migration.ts";
+import { NO_STATE } from "../../coordination/core/state.ts";
 import { ClusterError } from "../../coordination/errors.ts";
 import type { Clock } from "../../../kit/clock.ts";
 import type { Cause } from "../../store/caller/failures.ts";
@@ -136,7 +137,7 @@ export class Link {
       if (level === undefined && response.value !== supported.clusterId) {
         return asksLevel ? "oldRelease" : await this.probe(true);
       }
-      if (level !== undefined && level < MIN_PROTOCOL) return "lowLevel";
+      if (level !== undefined && needsMigration({ ...NO_STATE, level })) return "lowLevel";
       this.clusterId = supported.clusterId = response.value;
       this.routing = response.status?.routing ?? this.routing;
       this.roster = response.status?.roster ?? this.roster;

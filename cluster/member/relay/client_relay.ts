@@ -1,5 +1,5 @@
 import { assertConsensus } from "../../coordination/coordination.ts";
-import { levelOf, MIN_PROTOCOL } from "../../coordination/core/levels.ts";
+import { needsMigration } from "../../coordination/core/migration.ts";
 import { ClusterError } from "../../coordination/errors.ts";
 import { isRequestOrder } from "../../../kit/pure/request_order.ts";
 import { StoppedError } from "../../../kit/stopped_error.ts";
@@ -106,7 +106,7 @@ export class ClientRelay {
     }
     const { local, state } = this.#context;
     // A client of release 0.9.0 that saw a lower level would send requests that no member knows.
-    if (!local.hasQuorum || state.partitions.length === 0 || levelOf(state) < MIN_PROTOCOL) {
+    if (!local.hasQuorum || state.partitions.length === 0 || needsMigration(state)) {
       return { type: "refused", why: "noMajority" };
     }
     const { order } = request;

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { levelOf, MIN_PROTOCOL } from "../../coordination/core/levels.ts";
+import { needsMigration } from "../../coordination/core/migration.ts";
 import { Queue } from "../../../kit/pure/queue.ts";
 import { warnOnce } from "../../store/caller/arguments.ts";
 import { refusalAfter } from "../../store/caller/failures.ts";
@@ -54,7 +54,7 @@ export class OperationRelay {
   handle({ partition, operation }: OperationRequest, reply: Reply<Result>): void {
     const { state, clock } = this.#context;
     // This member's state may lag behind the one that the client has seen.
-    if (levelOf(state) < MIN_PROTOCOL) return reply.resolve(REFUSED.notLeader);
+    if (needsMigration(state)) return reply.resolve(REFUSED.notLeader);
     if (operation === undefined) return reply.resolve(REFUSED.unsupported);
     const subject = subjectOf(operation, partition, this.#context.host.partition, this.#checks);
     if (subject === undefined || partition >= state.partitions.length) {

@@ -11,7 +11,6 @@ import {
 } from "../../coordination/controller/replica_query.ts";
 import type { State } from "../../coordination/core/state.ts";
 import type { MemberContext } from "../../coordination/member_context.ts";
-import { levelOf } from "../../coordination/protocol.ts";
 import { type Callback, NoResponseError } from "../../../transport/rpc/method.ts";
 import type { Operation, Result } from "../core/operation.ts";
 import type { Replica } from "../core/replica/replica.ts";
@@ -148,11 +147,6 @@ export class DataPlane implements LeadersHost, RouterHost {
     });
     rpc.respond(SESSION, () => local.session);
     this.peers = peersOf(rpc, handlers);
-  }
-
-  /** The cluster's protocol level. */
-  get level(): number {
-    return levelOf(this.assignments.state);
   }
 
   /** {@link ExpiryClock.skewMs}, in whole milliseconds. */

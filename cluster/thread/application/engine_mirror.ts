@@ -142,10 +142,6 @@ export class EngineMirror implements MemberEngine {
     return this.status.hasQuorum && this.failure === undefined;
   }
 
-  get level(): number {
-    return this.status.level;
-  }
-
   get clockSkewMs(): number {
     return this.status.clockSkewMs;
   }

@@ -39,7 +39,6 @@ export class StatusFeed {
       health,
       servesCalls,
       lapses: this.#shared.count(COUNTER.lapses),
-      level: data.level,
       clockSkewMs: data.clockSkewMs,
       startedMembers: state.members.map(({ id }) => id).filter((id) => monitor.hasStarted(id)),
     };

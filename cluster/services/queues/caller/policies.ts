@@ -5,7 +5,7 @@
  */
 import { appliedByLeaders } from "../../../coordination/applied.ts";
 import type { ConfigureQueue } from "../../../coordination/core/commands.ts";
-import { levelOf, MIN_PROTOCOL } from "../../../coordination/core/levels.ts";
+import { needsMigration } from "../../../coordination/core/migration.ts";
 import { configuredQueue, hasPolicy } from "../../../coordination/core/reducer/queues.ts";
 import type { QueuePolicy, QueueRecord, State } from "../../../coordination/core/state.ts";
 import { CALL_TIMEOUT_MS } from "../../../coordination/core/timing.ts";
@@ -26,9 +26,6 @@ const CONFIGURE = "set the policy of a queue";
 const RETRY_MS = 250;
 
 type Change = Omit<ConfigureQueue, "type">;
-
-/** A handle may declare its policy before the member has a state, or while that is being migrated. */
-const hasStarted = (state: State): boolean => levelOf(state) >= MIN_PROTOCOL;
 
 /** The member's one instance. */
 export function policiesOf(context: StoreContext): Policies {
@@ -84,7 +81,7 @@ export class Policies {
     const { state, logger, calls } = this.#context;
     const { name, policy, version: declaredVersion } = declaration;
     const change = { name, policy, declaredVersion };
-    const isCommitted = previous === undefined && hasStarted(state) &&
+    const isCommitted = previous === undefined && !needsMigration(state) &&
       configuredQueue(state, { type: "configureQueue", ...change }) === this.recordOf(name);
     if (isCommitted) return this.#versionOf(change, Math.max(state.version, declaredVersion));
     const ended = new AbortController();
@@ -105,7 +102,8 @@ export class Policies {
   async #apply(declaration: Declaration<QueuePolicy>, signal: AbortSignal): Promise<number> {
     const context = this.#context;
     const { name, policy, version: declaredVersion } = declaration;
-    await context.until(hasStarted, CONFIGURE, signal);
+    // A handle may declare its policy before the member has a state that it can serve from.
+    await context.until((state) => !needsMigration(state), CONFIGURE, signal);
     while (declaration.policy === policy) {
       try {
         const version = await this.#propose(CONFIGURE, { name, policy, declaredVersion }, signal);
