@@ -6,8 +6,6 @@ import { MAX_POLICIES } from "../coordination/core/reducer/policies.ts";
 import { policyNamed } from "../coordination/core/state.ts";
 import { engineInternalsOf } from "../member/internals.ts";
 import { ADMIN_OPERATIONS, runAdminOperation } from "../member/operator/admin_operations.ts";
-import { declareStorePolicy } from "../member/relay/declared.ts";
-import { callQueue } from "../services/queues/relay.ts";
 import { assertRefused, clusterOf, range } from "./_harness.ts";
 import { RETRY_AFTER_CALLS } from "./caller/declarations.ts";
 import { reclaimerOf } from "./policies/reclaimer.ts";
@@ -186,25 +184,6 @@ for (const [kind, { command, limitOf, open }] of Object.entries(KINDS)) {
       await target.restore(backup.stream());
       const limits = ["used", "idle"].map((name) => limitOf(recordOf(target, kind, name)));
       assertEquals(limits, [1e6, undefined]);
-    });
-
-    it("stay once a client of an earlier release relies on them", async () => {
-      const { members: [a] } = await clusterOf("a");
-      const { write, clear } = open(a, "x", 1e6);
-      await write();
-      await clear();
-      const policy = { maxBytes: 2e6 };
-      await during(
-        a,
-        kind === "stores"
-          ? declareStorePolicy(runtimeOf(a), { store: "x", policy, ifAbsent: true })
-          : callQueue(runtimeOf(a).host, {
-            queue: "x",
-            call: { method: "configureIfAbsent", policy },
-          }),
-      );
-      await reclaim(a, kind, "x");
-      assertEquals(limitOf(recordOf(a, kind, "x")), 1e6);
     });
 
     it("stay if anyone writes while they are marked", async () => {

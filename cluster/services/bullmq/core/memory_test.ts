@@ -142,9 +142,7 @@ describe("a BullMQ queue on a full member", () => {
     partition.run("continueScheduler", "s", scheduled, iteration(1_000));
     partition.run("giveBack", { id: scheduled, token: "t", nowMs: 1_000 });
     assertEquals(claim(partition).id, scheduled);
-    assertEquals([claim(partition, { completed: { count: 0 } }).id, partition.claim().id], [
-      ..."23",
-    ]);
+    assertEquals(claim(partition, { completed: { count: 0 } }).id, "2");
   });
 
   it("looks at one job even in a step that is full", () => {

@@ -52,11 +52,12 @@ const command = fc.oneof(
 );
 
 /** Turns are the one thing that a new leader does not inherit. */
-function beginRound({ tasks, ready }) {
-  ready.areKeysNext = false;
+function beginRound({ tasks, ready, suspects }) {
+  ready.areKeysNext = suspects.areKeysNext = false;
   for (const name of [...tasks.keys()].sort()) {
     const { line } = tasks.get(name);
-    for (const task of line ? [undefined, line.offered] : []) ready.offer(line, task);
+    const offers = line?.offersSuspect ? suspects : ready;
+    for (const task of line ? [undefined, line.offered] : []) offers.offer(line, task);
   }
 }
 
