@@ -22,9 +22,9 @@ const types: Record<string, string[]> = {};
 /** Inside the repository, Bun resolves the package's name to the sources through these paths. */
 const paths: Record<string, string[]> = {};
 for (const [name, source] of Object.entries(exports)) {
-  const path = source.slice(2, -3), esm = `./dist/${path}.js`;
-  conditions[name] = { source, "module-sync": esm, require: `./dist/cjs/${path}.js`, default: esm };
-  if (name !== ".") types[name.slice(2)] = [`./dist/cjs/${path}.d.ts`];
+  const path = source.slice(2, -3);
+  conditions[name] = { source, default: `./dist/${path}.js` };
+  if (name !== ".") types[name.slice(2)] = [`./dist/${path}.d.ts`];
   paths[`@ck/cluster${name.slice(1)}`] = [source];
 }
 await update("package.json", { version, exports: conditions, typesVersions: { "*": types } });

@@ -48,6 +48,12 @@ export async function withLinkedCopy({ step, project }: Steps, clone: string): P
     ["test", `${bytes}`, "-le", `${MAX_INSTALLED_BYTES}`],
     folder,
   );
+  await step(
+    "Deno, linked: one Hono",
+    ["grep", "-oE", '^    "hono@[^"]+', "deno.lock"],
+    folder,
+    /^ +"hono@5\S+\n$/,
+  );
   const cli = [...run, "../cluster/cli/mod.ts", "help"];
   await step("Deno, linked: the command line", cli, folder, /^Usage: ck-cluster/m);
   const check = [...deno, "check", "all.ts", ...programs.map(([name]) => name)];

@@ -5,9 +5,9 @@
  * `nitro`, `sveltekit`, `nuxt`, `adapters`, `keyv`, `fastify`, `nest-bullmq`, `bull-board`,
  * `haproxy` (a rolling restart, which needs Debian's `haproxy`),
  * `bullmq-parity` and `bullmq-copy` (which need `redis-server`),
- * `nest-throttler`, `better-auth`, `flexible`, `saves`, `deno-compile`, `oldest`, `websockets`,
+ * `nest-throttler`, `better-auth`, `flexible`, `saves`, `deno-compile`, `oldest`, `websockets`, `hono4`,
  * `old-runtimes`, `reinstall`, `manual-examples`, `manual-deno`, `manual-bun` and `manual-node`; the default is all.
- * It downloads over 1,000 packages and takes minutes, so CI runs only `oldest` and `websockets`.
+ * It downloads over 1,000 packages and takes minutes, so CI runs only `oldest`, `websockets` and `hono4`.
  *
  * @module
  */

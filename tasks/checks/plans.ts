@@ -122,7 +122,10 @@ export function ciPlan(seed: number, options: { each: boolean } = { each: false 
     ],
     // Packing rewrites `dist/`.
     packed: [
-      task("realtime", "tools:check oldest websockets", { ...ONLINE, after: "deno task build" }),
+      task("realtime", "tools:check oldest websockets hono4", {
+        ...ONLINE,
+        after: "deno task build",
+      }),
     ],
     simulation: [task("background", "sim:ci")],
     node: share("node", 0),

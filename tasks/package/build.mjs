@@ -24,7 +24,7 @@ async function write(path, text) {
   await writeFile(root + path, text);
 }
 
-function bundler(format, ...plugins) {
+function bundler(...plugins) {
   return rolldown({
     cwd: root,
     input: Object.fromEntries(entries.map((path) => [path.replace(/\.ts$/, ""), path])),
@@ -51,7 +51,6 @@ function bundler(format, ...plugins) {
         }),
       },
     }, ...plugins],
-    ...(format === "cjs" && { transform: { define: { "import.meta.main": "false" } } }),
     external: isExternal,
   });
 }
@@ -59,7 +58,7 @@ function bundler(format, ...plugins) {
 /** The bundler's groups for the planned chunks, each named after one of its modules. */
 async function chunkGroups() {
   const sourceImports = new Map();
-  const build = await bundler("esm", {
+  const build = await bundler({
     name: "source imports",
     moduleParsed: ({ id, importedIds }) => void sourceImports.set(id, importedIds),
   });
@@ -74,12 +73,11 @@ async function chunkGroups() {
 }
 
 /** Bundles the entries with shared chunks, so that each class exists once. */
-async function modules(format, folder, groups) {
-  const build = await bundler(format);
+async function modules(groups) {
+  const build = await bundler();
   const { output } = await build.write({
-    format,
-    dir: root + folder,
-    dynamicImportInCjs: false, // Jest has import() only behind a flag
+    format: "esm",
+    dir: `${root}dist`,
     codeSplitting: { groups },
     entryFileNames: "[name].js",
     // `browser` in package.json names the client's chunk. The other paths are short, as Node's
@@ -117,8 +115,7 @@ async function ignored(kept, folder = "") {
 }
 
 await rm(`${root}dist`, { recursive: true, force: true });
-const groups = await chunkGroups();
-const chunks = await modules("esm", "dist", groups);
+const chunks = await modules(await chunkGroups());
 for (const [path, code] of reduceImports(chunks)) await write(`dist/${path}`, ascii(code));
 const packages = bundledPackages(chunks.flatMap(({ moduleIds }) => moduleIds), root);
 const names = [...packages.keys()].sort().join();
@@ -128,12 +125,7 @@ if (names !== bundled.toSorted().join()) {
   );
 }
 await write("dist/LICENSES.txt", await licences(packages.values()));
-// For Jest, for TypeScript that emits CommonJS, and for Node before it could require() a module.
-await modules("cjs", "dist/cjs", groups);
-await write("dist/cjs/package.json", '{ "type": "commonjs", "sideEffects": false }\n');
-for (const [path, text] of await declarations(entries)) {
-  for (const folder of ["dist", "dist/cjs"]) await write(`${folder}/${path}`, text);
-}
+for (const [path, text] of await declarations(entries)) await write(`dist/${path}`, text);
 await write("llms.txt", llmsText());
 const kept = [
   "package.json",

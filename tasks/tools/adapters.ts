@@ -57,16 +57,17 @@ export async function adapters(project: Project): Promise<void> {
   for (const file of ["app.mts", "app.cts"]) project.write(file, EVERY_ADAPTER);
   const flags = ["--strict", "--skipLibCheck", "--module", "nodenext"];
   await project.run(["tsc", ...flags, "app.mts", "app.cts"]);
-  for (const args of [["app.mjs"], ["app.cjs"], ["--no-experimental-require-module", "app.cjs"]]) {
-    assertEquals(await project.run(["node", ...args]), "true true 1 true 1\n");
+  for (const file of ["app.mjs", "app.cjs"]) {
+    assertEquals(await project.run(["node", file]), "true true 1 true 1\n");
   }
   const loadsAdapter = (name: string) =>
     project.run([
       "node",
-      "--no-experimental-require-module",
       "-p",
-      `require("${name}"), Object.keys(require.cache).some((file) =>
-        /dist.cjs.adapters|node_modules.express-session/.test(file))`,
+      `const urls = [];
+      require("node:module").registerHooks({ load: (url, context, next) => (urls.push(url), next(url, context)) });
+      require("${name}");
+      urls.some((url) => /dist.adapters|node_modules.express-session/.test(url))`,
     ]);
   assertEquals(await loadsAdapter("@ck/cluster"), "false\n");
   assertEquals(await loadsAdapter("@ck/cluster/adapters/keyv"), "true\n");

@@ -21,17 +21,17 @@ async function main() {
 main();
 `;
 
-/** `publint` and `attw` accept the package in every resolution mode. */
+/** `publint` and `attw` accept the package in every resolution mode. Like Hono 5, it has only ES modules. */
 export async function packageShape(project: Project): Promise<void> {
   await project.run(["publint", "--strict", project.tarball]);
-  await project.run(["attw", project.tarball]);
+  await project.run(["attw", project.tarball, "--ignore-rules", "cjs-resolves-to-esm"]);
 }
 
-/** TypeScript 5 finds the types when it emits CommonJS, and either build of the package runs the result. */
+/** TypeScript finds the types when it emits CommonJS, and `require()` loads the package. */
 export async function typescript(project: Project): Promise<void> {
   const misuse = "// @ts-expect-error\nconst wrong = () => Cluster.join({ replicas: '3' });";
   project.write("app.ts", PROGRAM + misuse);
-  for (const module of ["commonjs", "node16", "nodenext"]) {
+  for (const module of ["commonjs", "nodenext"]) {
     await project.run([
       "tsc",
       "--strict",
@@ -44,10 +44,6 @@ export async function typescript(project: Project): Promise<void> {
     ]);
     assertEquals(await project.run(["node", "app.js"]), "1 42 true\n");
   }
-  assertEquals(
-    await project.run(["node", "--no-experimental-require-module", "app.js"]),
-    "1 42 true\n",
-  );
   const isShared =
     'import("@ck/cluster").then((m) => console.log(m.Cluster === require("@ck/cluster").Cluster))';
   assertEquals(await project.run(["node", "-e", isShared]), "true\n");
@@ -60,6 +56,7 @@ export async function tests(project: Project): Promise<void> {
     "sockets.test.js",
     `const { Cluster, raft } = require("@ck/cluster");
     const { objects } = require("@ck/cluster/objects");
+    const { Hono } = require("hono");
     test("two members with files share values and objects", async () => {
       const join = (name, seeds) =>
         Cluster.join({ listen: "127.0.0.1:0", name, seeds, coordination: raft({ dir: name }) });
@@ -71,11 +68,18 @@ export async function tests(project: Project): Promise<void> {
       for (const kind of kinds) expect(await kind.get("one").echo(value)).toEqual(value);
       await b.close();
       await a.close();
+    }, 60_000);
+    test("a member in a thread serves its routes in the application's Hono", async () => {
+      const cluster = await Cluster.join({ listen: "127.0.0.1:0", thread: true });
+      const app = new Hono().route("/cluster", cluster.api());
+      expect((await app.request("/cluster/ready")).status).toBe(200);
+      await cluster.close();
     }, 60_000);`,
   );
-  assertMatch(await project.run(["jest", "--testTimeout=60000"]), /2 passed, 2 total/);
+  const jest = ["env", ...codeBlock("guides/testing.md", "npx jest").trim().split(" ")];
+  assertMatch(await project.run([...jest, "--testTimeout=60000"]), /3 passed, 3 total/);
   await project.run([
-    "jest",
+    ...jest,
     "--testTimeout=60000",
     '--config={"fakeTimers":{"enableGlobally":true}}',
     "visits",

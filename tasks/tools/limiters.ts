@@ -114,10 +114,8 @@ export async function flexible(project: Project): Promise<void> {
       "app.mts",
       "app.cts",
     ]);
-    for (
-      const args of [["app.mjs"], ["app.cjs"], ["--no-experimental-require-module", "app.cjs"]]
-    ) {
-      assertEquals(await project.run(["node", ...args]), "1 true 100000 true\n");
+    for (const file of ["app.mjs", "app.cjs"]) {
+      assertEquals(await project.run(["node", file]), "1 true 100000 true\n");
     }
   }
 }

@@ -110,7 +110,7 @@ export async function websockets(project: Project): Promise<void> {
     const command of [
       ["node", "app.mjs"],
       ["node", "app.cjs", "tls"],
-      ["node", "--no-experimental-require-module", "app.cjs"],
+      ["node", "app.cjs"],
       [bun, "app.mjs", "tls"],
       [bun, "app.cjs", "tls"],
     ]

@@ -13,6 +13,8 @@ import { Program } from "../../tests/support/program.ts";
 type Env = Readonly<Record<string, string>>;
 
 const TIMEOUT_MS = 300_000;
+/** The recipes whose libraries ask for Hono 4, and say how to install them beside Hono 5. */
+const OVERRIDING_PAGES = ["guides/hono.md", "guides/adapters.md"];
 
 /** The code block of a page that contains a string. */
 export function codeBlock(page: string, containing: string): string {
@@ -47,12 +49,17 @@ export class Project implements AsyncDisposable {
     this.folder = folder;
     this.node = node;
     this.tarball = tarball;
-    this.write("package.json", "{}");
+    const overrides = Object.assign(
+      {},
+      ...OVERRIDING_PAGES.map((page) => JSON.parse(codeBlock(page, '"overrides"')).overrides),
+    );
+    this.write("package.json", JSON.stringify({ overrides }));
     mkdirSync(`${folder}/.tmp`);
   }
 
   async install(tools: readonly string[]): Promise<void> {
-    await this.run(["npm", "install", "--no-audit", "--no-fund", this.tarball, "hono@5", ...tools]);
+    const hono = tools.some((tool) => tool.startsWith("hono@")) ? [] : ["hono@5"];
+    await this.run(["npm", "install", "--no-audit", "--no-fund", this.tarball, ...hono, ...tools]);
   }
 
   write(file: string, text: string): void {

@@ -9,6 +9,7 @@ import { adapters, fastify, keyvSuite } from "./adapters.ts";
 import { bullBoard, nextBullmq, oldBullmq, sandboxes } from "./bullmq.ts";
 import { bullmqCopy, bullmqParity } from "./bullmq_redis.ts";
 import { haproxy } from "./haproxy.ts";
+import { hono4, OLDEST_HONO } from "./hono4.ts";
 import { bundles, logs, oldNode, packageShape, signals, tests, typescript } from "./libraries.ts";
 import { betterAuth, flexible } from "./limiters.ts";
 import { manualExamples, manualPrograms } from "./manual.ts";
@@ -47,7 +48,7 @@ export const RECIPES: Readonly<
   Record<string, readonly [(project: Project) => Promise<void>, ...string[]]>
 > = {
   package: [packageShape, "publint@0.3", "@arethetypeswrong/cli@0.18"],
-  typescript: [typescript, "typescript@5.7", "@types/node@22"],
+  typescript: [typescript, "typescript@5.8", "@types/node@22"],
   tests: [tests, "jest@30", "vitest@5"],
   bundles: [bundles, "esbuild@0.28"],
   logs: [logs, "pino@10", "typescript@7", "@types/node@26"],
@@ -123,9 +124,10 @@ export const RECIPES: Readonly<
   oldest: [oldest, ...OLDEST],
   "old-runtimes": [oldRuntimes, ...OLDEST, OLD_DENO_PACKAGE],
   reinstall: [reinstall, "bullmq@6"],
+  hono4: [hono4, OLDEST_HONO, ...TYPES],
   websockets: [websockets, "@hono/node-server@2", "ws@8"],
   "manual-examples": [manualExamples],
-  "manual-deno": [(project) => manualPrograms(project, "deno"), "hono5@npm:hono@5"],
+  "manual-deno": [(project) => manualPrograms(project, "deno"), "hono4@npm:hono@4"],
   "manual-bun": [(project) => manualPrograms(project, "bun")],
   "manual-node": [(project) => manualPrograms(project, "node")],
 };

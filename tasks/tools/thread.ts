@@ -51,7 +51,7 @@ export async function threadPrograms(project: Project): Promise<void> {
     "count.cjs",
     `(async () => { ${COUNT.replace(/import (.*) from (".*")/, "const $1 = require($2)")} })();`,
   );
-  assertEquals(await project.run(["node", "--no-experimental-require-module", "count.cjs"]), "1\n");
+  assertEquals(await project.run(["node", "count.cjs"]), "1\n");
 }
 
 export async function threadBundles(project: Project): Promise<void> {
