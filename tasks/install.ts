@@ -30,6 +30,7 @@ const deno = [Deno.execPath(), "run", "-A"];
 const withNode = node === "node" ? [] : ["env", `PATH=${dirname(node)}:${Deno.env.get("PATH")}`];
 const tsc = `${tempDir}/tools/node_modules/typescript/bin/tsc`;
 const hono = "hono@5";
+const NPM_MAJORS = [11, 12];
 /** The exports that import an optional peer. All others must load without it. */
 const PEERS: Readonly<Record<string, string>> = {
   "./adapters/bullmq": "bullmq@6",
@@ -242,9 +243,15 @@ async function withNpm({ file, url }: Packages): Promise<void> {
     }
     await types("npm, optional peers", peers);
   }
-  const fromGit = await project("npm git");
-  if (await step("npm, git URL", ["npm", "install", url, hono], fromGit)) {
-    await programs("Node, npm, git URL", [node], fromGit);
+  const readme = await Deno.readTextFile(`${rootFolder}README.md`);
+  const args = /^npm (.*git\+URL.*)/m.exec(readme)![1]!.split(" ")
+    .map((word) => word === "git+URL" ? url : word);
+  for (const major of NPM_MAJORS) {
+    const npm = [node, `${tempDir}/tools/node_modules/npm${major}/bin/npm-cli.js`];
+    const fromGit = await project(`npm ${major} git`);
+    if (await step(`npm ${major}, the README's command`, [...npm, ...args], fromGit)) {
+      await programs(`Node, npm ${major}, git URL`, [node], fromGit);
+    }
   }
 }
 
@@ -309,10 +316,8 @@ async function withJsr(): Promise<void> {
   // JSR would install `@std`, which `deno pack` omits as it is linked.
   await Deno.symlink(`${rootFolder}tasks/links`, `${folder}/node_modules/@std`);
 
-  // Like Node 22, which takes long to install, this rejects `using`.
-  const oldNode = [node, "--no-js-explicit-resource-management"];
   const main = "node_modules/@ck/cluster/cli/mod.js";
-  for (const [name, runs] of Object.entries({ "Node, JSR": oldNode, "Bun, JSR": [bun] })) {
+  for (const [name, runs] of Object.entries({ "Node, JSR": [node], "Bun, JSR": [bun] })) {
     await step(`${name}: all ${all.length} exports`, [...runs, "all.ts"], folder);
     await commandLine(name, { launcher: [...runs, main], runs }, folder, main);
   }
@@ -330,7 +335,12 @@ async function check(): Promise<void> {
   if (Deno.args.includes("--runtimes")) return await withRuntimePackages({ step });
   const tools = `${tempDir}/tools`;
   await Deno.mkdir(tools);
-  await run("npm", ["install", "--silent", "--prefix=.", "pnpm@12", "typescript@7"], tools);
+  const npms = NPM_MAJORS.map((major) => `npm${major}@npm:npm@${major}`);
+  await run(
+    "npm",
+    ["install", "--silent", "--prefix=.", "pnpm@12", "typescript@7", ...npms],
+    tools,
+  );
   if (Deno.args.includes("--jsr")) return await withJsr();
   const tarball = await packed(), file = basename(tarball);
   await Deno.copyFile(tarball, `${tempDir}/${file}`);

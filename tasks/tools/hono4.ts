@@ -47,10 +47,11 @@ export async function hono4(project: Project): Promise<void> {
       ["node", "app.mjs"],
       ["node", "app.cjs"],
       [await runtime("bun"), "app.mjs"],
-      [Deno.execPath(), "run", "-A", "--quiet", "app.mjs"],
+      [Deno.execPath(), "run", "-A", "app.mjs"],
     ]
   ) {
     const expected = "200{ 200< 200# 404o 404{\n".repeat(2);
-    assertEquals(await project.run(command), expected, command.join(" "));
+    const { code, out, output } = await project.start(command).ended;
+    assertEquals([code, out], [0, expected], `${command.join(" ")}:\n${output}`);
   }
 }
