@@ -45,24 +45,6 @@ export class SortedIndex<Key extends string | number, Value = undefined> {
     this.#maxBlockSize = maxBlockSize;
   }
 
-  /** An index of distinct keys in ascending order, all with the score 0. */
-  static of<Key extends string | number>(
-    keys: readonly Key[],
-    maxBlockSize: number,
-  ): SortedIndex<Key> {
-    const index = new SortedIndex<Key>(maxBlockSize), half = maxBlockSize / 2;
-    for (let from = 0; from < keys.length; from += half) {
-      const some = keys.slice(from, from + half);
-      index.#addBlock(index.#blocks.length, {
-        scores: some.map(() => 0),
-        keys: some,
-        values: undefined,
-      });
-    }
-    index.size = keys.length;
-    return index;
-  }
-
   get first(): Cursor {
     return this.size === 0 ? NO_ROW : 0;
   }
@@ -182,7 +164,6 @@ export class SortedIndex<Key extends string | number, Value = undefined> {
 
   #addBlock(number: number, block: Block<Key, Value>): void {
     this.#blocks.splice(number, 0, block);
-    if (number === 0) return;
     this.#bounds ??= { scores: [], keys: [], values: undefined };
     insert(this.#bounds, number - 1, block.scores[0]!, block.keys[0]!, undefined);
   }

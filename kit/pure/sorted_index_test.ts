@@ -70,13 +70,12 @@ describe("SortedIndex", () => {
     });
   }
 
-  it("is built from sorted keys, and fills the largest blocks that a cursor can address", () => {
-    for (const length of [0, 1, 255, 256, 600]) {
-      const keys = Array.from({ length }, (_, i) => 1_000 * i);
-      const index = SortedIndex.of(keys, 510);
-      for (let key = 1; key <= 255; key++) index.add(0, key), keys.push(key);
-      const model = keys.map((key) => [0, key, undefined]).sort(compare);
-      for (const key of [0, 254_001, Infinity]) assertAgrees(index, model, [0, key]);
+  it("fills the largest blocks that a cursor can address", () => {
+    for (const length of [510, 511, 765]) {
+      const index = new SortedIndex(510);
+      const model = Array.from({ length }, (_, key) => [0, key, undefined]);
+      for (const [score, key] of model) index.add(score, key);
+      for (const key of [0, 255, Infinity]) assertAgrees(index, model, [0, key]);
     }
   });
 });
