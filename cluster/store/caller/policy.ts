@@ -27,7 +27,7 @@ import type { ComponentKey } from "../../coordination/components.ts";
 /** The last unfinished commit of each store's policy. */
 const STORE_COMMITS: ComponentKey<Map<string, Promise<unknown>>> = { name: "store commits" };
 
-/** Who declares a policy. A client of release 0.7.0 or earlier sets no field. */
+/** Who declares a policy. */
 export interface PolicyOrigin extends Declared, Ordered {
   /** Whether the client has sent no other request about this store's policy, which could still be on its way. */
   readonly isFirst?: boolean;
@@ -82,12 +82,10 @@ export async function commitPolicy(
       version: keepsLimits ? OLDEST_DECLARATION : version,
     });
   };
-  const release = holdWrites(context, storeNamespace(name));
   const done = commit(commits.get(name));
   commits.set(name, done);
   return await done.finally(() => {
     if (commits.get(name) === done) commits.delete(name);
-    release();
   });
 }
 
@@ -141,17 +139,4 @@ async function hasEntries(context: StoreContext, name: string): Promise<boolean>
       if (!(error instanceof ClusterError)) throw error;
     }
   }
-}
-
-/**
- * With a database, a store's writes wait until the returned function is called. A client of release
- * 0.7.0 relies on that, since it sends writes without waiting for its policy.
- */
-function holdWrites({ data }: StoreContext, namespace: string): () => void {
-  const pending = data.database?.pendingPolicies;
-  pending?.set(namespace, (pending.get(namespace) ?? 0) + 1);
-  return () => {
-    if (pending?.get(namespace) === 1) pending.delete(namespace);
-    else pending?.set(namespace, pending.get(namespace)! - 1);
-  };
 }

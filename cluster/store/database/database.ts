@@ -16,8 +16,7 @@ import type { Durability } from "../../coordination/strategy.ts";
 import { pause, pauseAtMost } from "../../../kit/scheduling/clock_waits.ts";
 import { StoppedError } from "../../../kit/stopped_error.ts";
 import { PersistencePolicy } from "../core/database/policy.ts";
-import { namespaceOf, storeNamespace } from "../core/keys.ts";
-import { isRead, type Operation } from "../core/operation.ts";
+import { storeNamespace } from "../core/keys.ts";
 import { lineageOf } from "../../coordination/core/bootstrap/hello.ts";
 import { clusterReasons, ownProblem } from "./health.ts";
 import type { DatabaseAccess, DatabaseHost } from "./host.ts";
@@ -33,8 +32,6 @@ export class Database implements DatabaseAccess {
   readonly signal: AbortSignal;
   readonly writer: DatabaseWriter;
   readonly loader: DatabaseLoader;
-  /** The namespaces whose writes wait for a policy of this member, each with the number of those. */
-  readonly pendingPolicies: Map<string, number> = new Map();
   policy: PersistencePolicy = new PersistencePolicy(0, []);
   lineage: string = "";
   readonly #closed = new AbortController();
@@ -139,12 +136,6 @@ export class Database implements DatabaseAccess {
       isKnown &&= one?.epoch === leader.epoch && one.status === "appending" && !unwritten;
     }
     return isKnown ? "stored" : "unknown";
-  }
-
-  /** Whether an operation must wait until its store's policy is committed. */
-  awaitsPolicy({ type, key }: Operation): boolean {
-    return this.pendingPolicies.size > 0 && this.policy.version > 0 && !isRead(type) &&
-      this.pendingPolicies.has(namespaceOf(key));
   }
 
   nextRevision(): number {

@@ -90,7 +90,6 @@ export class Router {
 
   /** Sends an operation to the partition's current leader, once. The callback may be called at once. */
   route(partition: number, body: Operation, callback: Callback<Result>): void {
-    if (this.#host.database?.awaitsPolicy(body)) return callback.resolve(REFUSED.busy);
     const leader = this.#host.assignments.leaderOf(partition);
     if (
       this.#leaders.has(partition) || leader === undefined ||

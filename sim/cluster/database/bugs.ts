@@ -145,10 +145,6 @@ export const databaseBugs: readonly ClusterBug[] = [
     name: "write-before-policy",
     what: "A handle writes before its policy is committed.",
     patches: [{
-      file: "cluster/store/database/database.ts",
-      search: "this.pendingPolicies.size > 0",
-      replace: "false",
-    }, {
       file: "cluster/store/caller/declarations.ts",
       search: "if (this.isInForce) return false;",
       replace: "if (this.isInForce || this.#host.merge) return false;",
