@@ -10,8 +10,8 @@ import { shown } from "./pure/words.ts";
 /**
  * The use of a secret for encryption.
  *
- * - `"preferred"` encrypts, unless the peer is older than 0.4.0 or has `"off"`.
- * - `"required"` always encrypts, and refuses older peers. Only this resists a downgrade.
+ * - `"preferred"` encrypts, unless the peer has `"off"`.
+ * - `"required"` always encrypts.
  * - `"off"` only authenticates, unless the peer has `"required"`.
  */
 export type Encryption = "preferred" | "required" | "off";

@@ -72,6 +72,7 @@ import "../cluster/coordination/external/local_state_test.ts";
 import "../cluster/coordination/external/slow_reads_test.ts";
 import "../cluster/coordination/external/survey_test.ts";
 import "../cluster/coordination/external/unreached_reports_test.ts";
+import "../cluster/coordination/gossip/core/roster_test.ts";
 import "../cluster/coordination/gossip/core/table_test.ts";
 import "../cluster/coordination/memory/crash_test.ts";
 import "../cluster/coordination/memory/fake_timers_test.ts";

@@ -22,7 +22,6 @@ const CALLERS = {
   "a member": {},
   "a member with a thread": { thread: true },
   "a client": { isClient: true },
-  "a client at level 6": { isClient: true, maxProtocol: 6 },
 };
 
 async function setUp({ isClient, ...options }) {

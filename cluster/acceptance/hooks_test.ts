@@ -90,19 +90,17 @@ describe("hooks", () => {
     assertEquals(new Set(seen), new Set([true]));
   });
 
-  for (const maxProtocol of [2, 7]) {
-    it(`a copy for a joining member also waits at protocol level ${maxProtocol}`, async () => {
-      const { machines, seen } = observedCopies({ replicas: 2, maxProtocol });
-      const random = seeded(1);
-      machines.network.latencyMs = () => 0.25 + 100 * random() ** 4;
-      for (const names of ["abc", "d"]) {
-        seen.length = 0;
-        for (const name of names) machines.start(name);
-        await machines.advance(15_000);
-      }
-      assertEquals(new Set(seen), new Set([true]));
-    });
-  }
+  it("a copy for a joining member also waits", async () => {
+    const { machines, seen } = observedCopies({ replicas: 2 });
+    const random = seeded(1);
+    machines.network.latencyMs = () => 0.25 + 100 * random() ** 4;
+    for (const names of ["abc", "d"]) {
+      seen.length = 0;
+      for (const name of names) machines.start(name);
+      await machines.advance(15_000);
+    }
+    assertEquals(new Set(seen), new Set([true]));
+  });
 
   it("a copy waits for a leader whose application is blocked, until it leads no more", async () => {
     const { machines, seen } = observedCopies({ replicas: 3, thread: true, maxBlockMs: 4_000 });

@@ -78,7 +78,7 @@ function rejoin(machines, name) {
 }
 
 describe("members that recover() gave up", () => {
-  for (const options of [{}, { thread: true }, { maxProtocol: 2 }]) {
+  for (const options of [{}, { thread: true }]) {
     it(`stop when they reach the successor, with ${JSON.stringify(options)}`, async () => {
       const machines = await forked(options);
       machines.split();
@@ -234,30 +234,25 @@ describe("a recovered cluster", () => {
 });
 
 describe("a member's store", () => {
-  for (const [maxProtocol, acceptsUntagged] of [[6, true], [7, false]]) {
-    it(`refuses another generation at level ${maxProtocol}`, async () => {
-      const machines = await withOrders("abc", { maxProtocol });
-      const { cluster } = machines.of("a"), partition = cluster.partition(KEYS[0]);
-      const { addr, name } = cluster.leader(KEYS[0]);
-      const { rpc, state, strategy } = runtimeOf(machines.of(name === "a" ? "b" : "a"));
-      const succeeds = (promise) => machines.time.during(promise.then(() => true, () => false));
-      const previous = { position: 0, epoch: 0 };
-      const append = { type: "append", to: "x", epoch: 1, previous, changes: [], commitIndex: 0 };
-      const own = generationTag(state.cluster);
-      for (
-        const [generation, expected] of [[own, true], [own + 1, false], [
-          undefined,
-          acceptsUntagged,
-        ]]
-      ) {
-        const send = (method, body) =>
-          rpc.request(addr, method, { partition, version: 1, body, generation });
-        assertEquals(await succeeds(send(REPLICATE, append)), expected);
-        const result = await machines.time.during(send(EXECUTE, operation("get", "key")));
-        assertEquals(result.reason !== REFUSED.notLeader.reason, expected);
-        const query = { type: "replicas", partitions: [], epoch: 2, generation };
-        assertEquals(await succeeds(strategy.request(addr, query)), expected);
-      }
-    });
-  }
+  it("refuses another generation", async () => {
+    const machines = await withOrders("abc");
+    const { cluster } = machines.of("a"), partition = cluster.partition(KEYS[0]);
+    const { addr, name } = cluster.leader(KEYS[0]);
+    const { rpc, state, strategy } = runtimeOf(machines.of(name === "a" ? "b" : "a"));
+    const succeeds = (promise) => machines.time.during(promise.then(() => true, () => false));
+    const previous = { position: 0, epoch: 0 };
+    const append = { type: "append", to: "x", epoch: 1, previous, changes: [], commitIndex: 0 };
+    const own = generationTag(state.cluster);
+    for (
+      const [generation, expected] of [[own, true], [own + 1, false], [undefined, false]]
+    ) {
+      const send = (method, body) =>
+        rpc.request(addr, method, { partition, version: 1, body, generation });
+      assertEquals(await succeeds(send(REPLICATE, append)), expected);
+      const result = await machines.time.during(send(EXECUTE, operation("get", "key")));
+      assertEquals(result.reason !== REFUSED.notLeader.reason, expected);
+      const query = { type: "replicas", partitions: [], epoch: 2, generation };
+      assertEquals(await succeeds(strategy.request(addr, query)), expected);
+    }
+  });
 });

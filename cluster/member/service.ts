@@ -7,7 +7,6 @@
  */
 import type { Inventory, InventoryQuery, MemoryStatus } from "../../dashboard/core/inventory.ts";
 import type { Connection } from "../../transport/rpc/connection.ts";
-import type { Feature } from "../coordination/core/features.ts";
 import type { Endpoint, Engine, Returned } from "../coordination/engine.ts";
 import type { MemberContext } from "../coordination/member_context.ts";
 import type { StoreContext, StoreHost } from "../store/caller/member.ts";
@@ -85,8 +84,6 @@ interface ClientHandler {
 
 /** A command of an authenticated operator. */
 export interface OperatorCommand {
-  /** The feature that all members need for it. @default {"inventory"} */
-  readonly feature?: Feature;
   /** Yields the results. It declares the request that it expects. */
   run(request: { readonly type: string }, context: CommandContext): AsyncIterable<unknown>;
 }

@@ -3,6 +3,8 @@ import { assertEquals, assertRejects } from "@std/assert";
 import { describe, it } from "node:test";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { memoryNetwork } from "../memory/memory.ts";
+import { SECRET } from "../secure/handshake_stream.ts";
+import { newOffer } from "../secure/noise_handshake.ts";
 import { SecretError, secured } from "./secret.ts";
 
 function member() {
@@ -23,7 +25,9 @@ describe("reports of refused streams", () => {
       await using one = member();
       for (const length of [0, 1, 17, 20]) {
         const conn = await one.peer.dial("b:1");
-        if (length > 0) await conn.write(new Uint8Array(length).fill(0xd1));
+        if (length > 0) {
+          await conn.write(Uint8Array.of(SECRET, ...newOffer(), 0, 0, 0).slice(0, length));
+        }
         await (length >= 17 ? conn.read() : nextTurn());
         await conn[end]();
         await nextTurn();

@@ -3,6 +3,7 @@ import { assert, assertEquals } from "@std/assert";
 import { describe, it } from "node:test";
 import { VirtualClock } from "../../../tests/support/virtual_clock.ts";
 import { Log, profile } from "../core/_harness.ts";
+import { MIN_PROTOCOL } from "../core/levels.ts";
 import { SessionRenewal } from "./renewal.ts";
 import { timingOf } from "../core/timing.ts";
 
@@ -10,7 +11,8 @@ import { timingOf } from "../core/timing.ts";
 async function renewals({ hasSlowHops, leaseMs = 1_000, blockedMs = 0 }) {
   const clock = new VirtualClock();
   const log = new Log().bootstrap();
-  const number = log.join("a~1", {}, "process");
+  log.do({ type: "upgrade", level: MIN_PROTOCOL });
+  const number = log.join("a~1", { protocols: [MIN_PROTOCOL, MIN_PROTOCOL] }, "process");
   const sent = [], turnListeners = new Set();
   const session = new SessionRenewal({
     clock,
@@ -22,7 +24,12 @@ async function renewals({ hasSlowHops, leaseMs = 1_000, blockedMs = 0 }) {
     profile: () => profile("a:1"),
     sessionChanged() {},
     timing: timingOf(leaseMs),
-    identity: { member: "a~1", state: log.state, group: { cluster: log.state.cluster, term: 5 } },
+    identity: {
+      name: { value: "a" },
+      member: "a~1",
+      state: log.state,
+      group: { cluster: log.state.cluster, term: 5 },
+    },
     controller: {
       request: (request) => (sent.push(request), Promise.resolve({ type: "session", number })),
     },

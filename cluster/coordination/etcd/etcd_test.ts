@@ -7,7 +7,6 @@ import { tmpdir } from "node:os";
 import { after, describe, it } from "node:test";
 import { fileURLToPath } from "node:url";
 import { gzipSync } from "node:zlib";
-import { MAX_PROTOCOL } from "../core/levels.ts";
 import { createClient } from "../../client/mod.ts";
 import { eventually, needsEtcd, sideBySide, startEtcd, type TestEtcd } from "./client/_harness.ts";
 import { Cluster, ClusterError, etcd, type EtcdOptions, raft } from "../../../mod.ts";
@@ -190,18 +189,6 @@ describe("a cluster on a real etcd", needsEtcd(), () => {
     await server.start();
     await eventually(() => all[0].store("s").set("key", -1));
     await writeAndRead(3);
-  });
-
-  it("raises the protocol level after the last old member, and then refuses it", async (members) => {
-    const old = await members.join("a", { maxProtocol: 1 });
-    await members.join("b");
-    await old.close();
-    await members.logged(/raised the protocol level/);
-    await assertRejects(
-      () => members.join("a", { maxProtocol: 1 }),
-      Error,
-      `protocol version ${MAX_PROTOCOL}`,
-    );
   });
 
   it("replaces a watch that has gone silent", async (members, { endpoints }) => {

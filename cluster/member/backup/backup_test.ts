@@ -143,13 +143,11 @@ describe("backup() and restore()", () => {
     assertEquals([await y.store("s").get("0"), await pages.get("k")], [PAGE, undefined]);
   });
 
-  for (const maxProtocol of [2, 3]) {
-    it(`refuse a cluster whose only data is an alarm, at level ${maxProtocol}`, async () => {
-      const { members: [x] } = await clusterOf("x", { maxProtocol });
-      await declare(x, []).get("ada").remind();
-      await assertRefused(x.restore(streamOf(await backupOf(1))), "notEmpty", "objects");
-    });
-  }
+  it("refuse a cluster whose only data is an alarm", async () => {
+    const { members: [x] } = await clusterOf("x");
+    await declare(x, []).get("ada").remind();
+    await assertRefused(x.restore(streamOf(await backupOf(1))), "notEmpty", "objects");
+  });
 
   it("leave nothing behind after a wrong checksum, an abort, or a full budget", async () => {
     const bytes = await backupOf(300);

@@ -11,7 +11,7 @@ import { StoredFormats } from "./stored_formats.ts";
 import { SERVICES } from "../../service_table.ts";
 
 describe("the pages of a backup", () => {
-  it("give each large entry of a bucket its own frame, in pieces that release 0.5.0 can join", () => {
+  it("give each large entry of a bucket its own frame, in pieces", () => {
     const { entries } = new Replica(true, new Usage(), () => 7);
     // A surrogate pair straddles the end of the first piece.
     const large = `${'"'.repeat(2 ** 20 - 1)}😀${"汉".repeat(500_000)}`;

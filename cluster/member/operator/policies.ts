@@ -30,7 +30,7 @@ export interface PolicyStatus {
 /** The operator's commands. */
 export interface PolicyCommands {
   list(): Promise<readonly PolicyStatus[]>;
-  /** @throws {RangeError} Without such a policy. @throws {ClusterError} `notEmpty`, `upgradePending`, `noLeader` */
+  /** @throws {RangeError} Without such a policy. @throws {ClusterError} `notEmpty`, `noLeader` */
   drop(type: PolicyStatus["type"], name: string): Promise<void>;
 }
 

@@ -5,7 +5,7 @@
  */
 import type { State } from "../../coordination/core/state.ts";
 import type { MemberContext } from "../../coordination/member_context.ts";
-import { levelOf } from "../../coordination/protocol.ts";
+import { levelOf } from "../../coordination/core/levels.ts";
 import { causeOfStall } from "../../store/caller/failures.ts";
 import type { Connection } from "../../../transport/rpc/connection.ts";
 import {

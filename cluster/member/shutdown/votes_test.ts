@@ -110,17 +110,6 @@ describe("a member with persistence that closes", () => {
     assertEquals(voters(), "a");
   });
 
-  it("gives up its vote while the cluster has a member of protocol 7", async () => {
-    for (const name of "bc") {
-      const { machines, stop, voters } = await persistent("abc", { maxProtocol: 7 });
-      await stop("b");
-      machines.start("b", { maxProtocol: 8 });
-      await machines.within(5_000, () => voters() === "abc");
-      await stop(name);
-      assertEquals(voters().length, 1);
-    }
-  });
-
   it("tells its server to keep listening only if the majority needs it", async () => {
     const { machines, time } = await persistent("abc");
     const needs = [];

@@ -20,40 +20,52 @@ const NAMES = ["a", "b", "c"];
 const KEYS = Array.from({ length: 200 }, (_, i) => `${i}`);
 const OLD_LEVEL = MIN_PROTOCOL - 1;
 
-/** Starts the member with an index in a build, after closing the one that ran there. */
-type Replace = (i: number, build: Build, maxProtocol?: number) => Promise<Program>;
+/** The members of one cluster. */
+interface Members {
+  /** Starts the member with an index in a build, after stopping the one that ran there. */
+  replace(i: number, build: Build, maxProtocol?: number): Promise<Program>;
+  stop(i: number): Promise<void>;
+  /** The end of each process's log. */
+  logs(): string;
+}
+
 type Setup = Partial<PlainSettings> & { readonly isDurable?: boolean };
 
 /** @throws {Error} If a member is not refused, or data is lost. */
 export async function upgradeLevels({ released, current }: Upgrade): Promise<void> {
   const etcd = await startEtcd();
   const outcomes = await Promise.allSettled([
-    withCluster({ isDurable: true }, (replace) => skipRelease(replace, released, current[0]!)),
-    withCluster({}, (replace) => skipRelease(replace, released, current[1]!)),
+    withCluster({ isDurable: true }, (members) => skipRelease(members, released, current[0]!)),
+    withCluster({}, (members) => skipRelease(members, released, current[1]!)),
     withCluster(
       { isDurable: true, strategy: "etcd", etcdUrl: etcd.endpoints[0] },
-      (replace) => skipRelease(replace, released, current[2]!),
+      (members) => skipRelease(members, released, current[2]!),
     ),
-    withCluster({ isDurable: true }, (replace) => rollBack(replace, released, current[0]!)),
-    withCluster({ strategy: "gossip" }, (replace) => ignoreOld(replace, released, current[0]!)),
+    withCluster({ isDurable: true }, (members) => rollBack(members, released, current[0]!)),
+    withCluster({ isDurable: true }, (members) => awaitLevel(members, released, current[1]!)),
+    withCluster({ strategy: "gossip" }, (members) => ignoreOld(members, released, current[0]!)),
   ]);
   await etcd.close();
   for (const outcome of outcomes) if (outcome.status === "rejected") throw outcome.reason;
 }
 
-async function withCluster(setup: Setup, use: (replace: Replace) => Promise<void>): Promise<void> {
+async function withCluster(setup: Setup, use: (members: Members) => Promise<void>): Promise<void> {
   const { strategy = "raft", etcdUrl, isDurable } = setup;
   using dir = temporaryDirectory();
   await using processes = new UpgradeProcesses();
-  const seeds = (await freePorts(NAMES.length)).map((port) => `127.0.0.1:${port}`);
+  const addrs = (await freePorts(NAMES.length + 1)).map((port) => `127.0.0.1:${port}`);
+  const seeds = addrs.slice(0, NAMES.length);
   const members = new Map<number, Program>();
-  await use(async (i, build, maxProtocol) => {
+  const stop = async (i: number): Promise<void> => {
     await members.get(i)?.call("close");
     await members.get(i)?.end();
     members.delete(i);
+  };
+  const replace: Members["replace"] = async (i, build, maxProtocol) => {
+    await stop(i);
     const options = {
-      name: NAMES[i]!,
-      listen: seeds[i]!,
+      name: NAMES[i] ?? "new",
+      listen: addrs[i]!,
       ...strategy === "etcd" ? { clusterName: "levels" } : { seeds },
       ...maxProtocol !== undefined && { maxProtocol },
     };
@@ -67,14 +79,15 @@ async function withCluster(setup: Setup, use: (replace: Replace) => Promise<void
     await member.call("join");
     members.set(i, member);
     return member;
-  }).catch((error) => {
+  };
+  await use({ replace, stop, logs: () => processes.describe() }).catch((error) => {
     console.log(`${JSON.stringify(setup)}\n${processes.describe()}`);
     throw error;
   });
 }
 
 /** The upgrade fails while old members run, and works by the steps that its error names. */
-async function skipRelease(replace: Replace, released: Build, current: Build): Promise<void> {
+async function skipRelease({ replace }: Members, released: Build, current: Build): Promise<void> {
   const [a] = await Promise.all(NAMES.map((_, i) => replace(i, released, OLD_LEVEL)));
   await (await healthy(a!)).call("write", KEYS);
   const { message } = await assertRejects(() => replace(2, current), Error);
@@ -86,14 +99,30 @@ async function skipRelease(replace: Replace, released: Build, current: Build): P
   assertEquals(await last.call("read", KEYS), KEYS);
 }
 
-async function rollBack(replace: Replace, released: Build, current: Build): Promise<void> {
+/** A member that is down holds the level, and a newcomer waits until it has been upgraded. */
+async function awaitLevel(members: Members, released: Build, current: Build): Promise<void> {
+  const { replace, stop, logs } = members;
+  await healthy(
+    (await Promise.all(
+      NAMES.map((_, i) => replace(i, released, i === 2 ? OLD_LEVEL : MIN_PROTOCOL)),
+    ))[0]!,
+  );
+  await stop(2);
+  await Promise.all([
+    replace(NAMES.length, current),
+    eventually("the newcomer waits", () => logs().includes("to reach protocol version 9"))
+      .then(() => replace(2, released)),
+  ]);
+}
+
+async function rollBack({ replace }: Members, released: Build, current: Build): Promise<void> {
   let [member] = await Promise.all(NAMES.map((_, i) => replace(i, current, MIN_PROTOCOL)));
   await (await healthy(member!)).call("write", KEYS);
   for (const i of NAMES.keys()) member = await healthy(await replace(i, released));
   assertEquals(await member!.call("read", KEYS), KEYS);
 }
 
-async function ignoreOld(replace: Replace, released: Build, current: Build): Promise<void> {
+async function ignoreOld({ replace }: Members, released: Build, current: Build): Promise<void> {
   const [member] = await Promise.all([
     replace(0, current),
     replace(1, released),

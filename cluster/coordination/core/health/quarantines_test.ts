@@ -9,10 +9,10 @@ import { Quarantines } from "./quarantines.ts";
 const LEASE_MS = 1_000;
 
 /** A controller whose members renew every quarter of a lease. */
-function controllerOf(members, level = 2) {
+function controllerOf(members) {
   const log = new Log().bootstrap();
   for (const [name, profile] of Object.entries(members)) {
-    log.join(`${name}~1`, { protocols: [1, level], ...profile });
+    log.join(`${name}~1`, { protocols: [1, 2], ...profile });
   }
   const term = new ControllerTerm(log.state, { leaseMs: LEASE_MS, evictAfterMs: 60_000 }, 0);
   let nowMs = 0;
@@ -112,9 +112,8 @@ describe("quarantines for broken links", () => {
     assertEquals(controllerOf(three).run(750, { b: "c", c: null }), "");
   });
 
-  it("ignore reports about the sender or about strangers, and need level 2", () => {
+  it("ignore reports about the sender or about strangers", () => {
     assertEquals(controllerOf(three).run(2_000, { b: "bz" }), "");
-    assertEquals(controllerOf(three, 1).run(2_000, { b: "c" }), "");
   });
 
   it("end at once when the member is needed for minReplicas", () => {

@@ -4,21 +4,15 @@
  * @module
  */
 import { type ConfigureQueue, type Outcome, tooLarge } from "../commands.ts";
-import { type Feature, hasFeature } from "../features.ts";
+import { hasFeature } from "../features.ts";
 import type { StateDraft } from "./draft.ts";
-import { levelOf } from "../levels.ts";
 import { policyNamed, type QueuePolicy, type QueueRecord, type State } from "../state.ts";
 import { hasVersions, isSuperseded, MAX_POLICIES, versionsAfter, versionsOf } from "./policies.ts";
 
-/** The latest feature that a queue's record with this policy needs. */
-export function featureOfPolicy(policy: QueuePolicy | undefined): Feature {
-  return policy?.ordered === false ? "unorderedQueues" : "queuePolicies";
-}
-
-/** The part of a policy that all members of a protocol level know, and so reduce alike. */
-export function policyAt(level: number, policy: QueuePolicy): QueuePolicy {
-  const { ordered, ...known } = policy;
-  return ordered === undefined || hasFeature({ level }, "unorderedQueues") ? policy : known;
+/** The part of a policy that the state's level knows. */
+function policyAt(state: State, policy: QueuePolicy): QueuePolicy {
+  const { ordered: _, ...known } = policy;
+  return hasFeature(state, "unorderedQueues") ? policy : known;
 }
 
 /** Replaces a queue's policy, or pauses or resumes it. A running queue with the default policy needs no record. */
@@ -43,7 +37,7 @@ export function configuredQueue(
   const before = policyNamed(state, "queues", command.name);
   if (isSuperseded(state, before, command)) return before;
   const { name, declaredVersion, paused = before?.paused } = command;
-  const policy = normalized(policyAt(levelOf(state), command.policy ?? before?.policy ?? {}));
+  const policy = normalized(policyAt(state, command.policy ?? before?.policy ?? {}));
   const isDefault = hasPolicy(undefined, policy), isSame = hasPolicy(before, policy);
   const versions = command.policy === undefined
     ? versionsOf(before)

@@ -108,13 +108,12 @@ describe("a new incarnation", () => {
     const obstacle = (log, changes) =>
       replacementObstacle(log.state, memberOf(log.state, "a~1"), profile("a:1", changes));
     assertMatch(obstacle(stored("ab", "ab"), { persists: true }), /with 'dir' again, and drain it/);
-    assertMatch(obstacle(stored("a", "a", 7), EMPTY), /call remove\("a"\)/);
     assertEquals([
       obstacle(stored("ab", "a"), { persists: true }),
       obstacle(stored("a", "a"), { ...EMPTY, persists: true }),
       obstacle(stored("a", "a"), {}),
-      obstacle(stored("ab", "ab", 7), EMPTY),
-      obstacle(stored("a", "a", 7), { ...DISK, origin: 1 }),
+      obstacle(stored("a", "a"), EMPTY),
+      obstacle(stored("ab", "ab"), { persists: true, origin: 1 }),
     ], new Array(5).fill(undefined));
   });
 
@@ -273,7 +272,6 @@ describe("the confirmation for a member with damaged files", () => {
   it("needs no report if the member keeps its replicas, or has none", async () => {
     const keeps = { keepsReplicas: true };
     assertEquals((await confirm(stored("a", "a"), silent, keeps)).proof.reason, "committed");
-    assertEquals((await confirm(stored("a", "a", 7), silent, keeps)).type, "refused");
     assertEquals((await confirm(stored("b", ""), silent)).proof.reason, "committed");
   });
 });

@@ -14,8 +14,8 @@ describe("TransferWindow", () => {
           { length: limit },
           (_, id) => ({ partition: partitionAt(id, 64), from: "a", to: "b", sources: ["a"] }),
         );
-        window.update(moves, round * durationMs, 4);
-        return limit = window.update([], (round + 1) * durationMs, 4);
+        window.update(moves, round * durationMs);
+        return limit = window.update([], (round + 1) * durationMs);
       });
     };
     assertEquals(limits(10), [2, 4, 8, 16, 32, 32]);
@@ -30,23 +30,22 @@ describe("TransferWindow", () => {
     );
   const measured = (...samplesMs: number[]) => {
     const window = new TransferWindow();
-    window.update(movesOf(20), 0, 4);
+    window.update(movesOf(20), 0);
     window.duePings(0);
     for (const ms of samplesMs) window.pinged("b", ms);
     return window;
   };
 
-  it("starts higher for a member whose pings are all slow, if senders share their windows", () => {
+  it("starts higher for a member whose pings are all slow", () => {
     const limits = [[40, 40, 40, 90], [900, 900, 900, 900], [80, 80, 80], [80, 1, 80, 80]]
-      .map((samplesMs) => measured(...samplesMs).update(movesOf(20), 0, 4));
+      .map((samplesMs) => measured(...samplesMs).update(movesOf(20), 0));
     assertEquals(limits, [16, 32, 2, 2]);
-    assertEquals(measured(80, 80, 80, 80).update(movesOf(20), 0, 3), 2);
   });
 
   it("counts what a distant receiver completed in 30 round trips", () => {
-    const window = measured(80, 80, 80, 80);
-    assertEquals([0, 2_399, 2_400].map((nowMs) => window.update([], nowMs, 3)), [20, 20, 2]);
-    assertEquals(measured().update([], 0, 4), 2);
+    const window = measured(40, 40, 40, 40);
+    assertEquals([0, 1_199, 1_200].map((nowMs) => window.update([], nowMs)), [20, 20, 16]);
+    assertEquals(measured().update([], 0), 2);
   });
 
   it("measures a joining member before its first transfer, and pings it once", () => {
@@ -55,18 +54,18 @@ describe("TransferWindow", () => {
       assertEquals(window.duePings(nowMs, ["b"]), ["b"]);
       window.pinged("b", 80);
     }
-    assertEquals(window.update(movesOf(1), 400, 4), 32);
+    assertEquals(window.update(movesOf(1), 400), 32);
     assertEquals(window.duePings(1_300, ["b"]), ["b", "s0"]);
   });
 
   it("otherwise pings only during transfers, less often once it knows a member, and forgets it afterwards", () => {
     const window = measured(80, 80, 80, 80);
-    window.update(movesOf(1), 0, 4);
+    window.update(movesOf(1), 0);
     assertEquals([99, 100, 1_000].map((nowMs) => window.duePings(nowMs)), [[], ["s0"], [
       "b",
       "s0",
     ]]);
-    window.update([], 1_000, 4);
-    assertEquals([window.duePings(12_000), window.update([], 12_000, 4)], [[], 2]);
+    window.update([], 1_000);
+    assertEquals([window.duePings(12_000), window.update([], 12_000)], [[], 2]);
   });
 });

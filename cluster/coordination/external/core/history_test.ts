@@ -2,6 +2,8 @@
 import { assert, assertEquals } from "@std/assert";
 import * as fc from "fast-check";
 import { describe, it } from "node:test";
+import { Log } from "../../core/_harness.ts";
+import { MIN_PROTOCOL } from "../../core/levels.ts";
 import {
   compareHistory,
   type Document,
@@ -81,8 +83,20 @@ describe("the history of a cluster in etcd", () => {
 
   it("keeps the higher protocol level of two histories", () => {
     const backup = begin({});
-    const lost = { ...changed(backup).state, level: 3 };
-    assertEquals(begin({ stored: begin({ stored: backup }), lost }).state.level, 3);
+    const lost = { ...changed(backup).state, level: MIN_PROTOCOL + 1 };
+    assertEquals(begin({ stored: begin({ stored: backup }), lost }).state.level, lost.level);
+  });
+
+  it("migrates an old state in its first write, whether the service or a member has kept it", () => {
+    const log = new Log().bootstrap();
+    log.join("a~1");
+    log.join("b~1", { protocols: [1, MIN_PROTOCOL + 1] });
+    for (const start of [{ stored: { state: log.state, gaps: [] } }, { lost: log.state }]) {
+      const { state: { level, members } } = begin(start);
+      assertEquals(level, MIN_PROTOCOL);
+      assertEquals(members.map(({ protocols }) => protocols[1]), [level, level + 1]);
+    }
+    assertEquals(begin({}).state.level, MIN_PROTOCOL);
   });
 
   it("lets only a younger cluster give way, and only in its first minute", () => {

@@ -311,7 +311,7 @@ describe("an operator", () => {
   });
 
   it(
-    "gets errors for bad requests, and nothing new is sent at protocol level 1",
+    "gets errors for bad requests",
     SLOW,
     async () => {
       const { run } = await clusterOf();
@@ -327,9 +327,6 @@ describe("an operator", () => {
           {},
         ]
       ) await assertRejects(() => run(request), Error, request.type === "admin" ? "unknown" : "");
-      const old = await clusterOf({ maxProtocol: 1 });
-      const { reason } = await assertRejects(() => old.run({ type: "runJob", name: "x" }));
-      assertEquals(reason, "upgradePending");
     },
   );
 });
