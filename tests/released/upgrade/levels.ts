@@ -96,7 +96,7 @@ async function skipRelease({ replace }: Members, released: Build, current: Build
   for (const i of [0, 1]) await healthy(await replace(i, released));
   // The level is still low, since the record of the last member holds it there.
   const last = await healthy(await replace(2, current));
-  assertEquals(await last.call("read", KEYS), KEYS);
+  assertEquals(await last.call<string[]>("read", KEYS), KEYS);
 }
 
 /** A member that is down holds the level, and a newcomer waits until it has been upgraded. */
@@ -119,7 +119,7 @@ async function rollBack({ replace }: Members, released: Build, current: Build): 
   let [member] = await Promise.all(NAMES.map((_, i) => replace(i, current, MIN_PROTOCOL)));
   await (await healthy(member!)).call("write", KEYS);
   for (const i of NAMES.keys()) member = await healthy(await replace(i, released));
-  assertEquals(await member!.call("read", KEYS), KEYS);
+  assertEquals(await member!.call<string[]>("read", KEYS), KEYS);
 }
 
 async function ignoreOld({ replace }: Members, released: Build, current: Build): Promise<void> {
@@ -133,7 +133,7 @@ async function ignoreOld({ replace }: Members, released: Build, current: Build):
       (await member.call<ClusterHealth>("health")).reasons.join(),
       /ignores c, .*upgrade/,
     );
-    assertEquals(await member.call("members"), ["a", "b"]);
+    assertEquals(await member.call<string[]>("members"), ["a", "b"]);
     return true;
   });
 }

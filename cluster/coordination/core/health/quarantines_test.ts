@@ -30,7 +30,7 @@ function controllerOf(members) {
         };
         term.renewed(log.state, request, nowMs);
       }
-      for (let command, count = 0; (command = term.next(log.state, nowMs, nowMs, level));) {
+      for (let command, count = 0; (command = term.next(log.state, nowMs, nowMs, Infinity));) {
         assert(++count < 1_000, `endless commands for ${JSON.stringify(reports)}`);
         assert(log.do(command).done, JSON.stringify(command));
       }
