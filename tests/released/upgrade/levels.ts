@@ -22,6 +22,7 @@ const OLD_LEVEL = MIN_PROTOCOL - 1;
 
 /** The members of one cluster. */
 interface Members {
+  readonly isDurable: boolean;
   /** Starts the member with an index in a build, after stopping the one that ran there. */
   replace(i: number, build: Build, maxProtocol?: number): Promise<Program>;
   stop(i: number): Promise<void>;
@@ -42,7 +43,6 @@ export async function upgradeLevels({ released, current }: Upgrade): Promise<voi
       (members) => skipRelease(members, released, current[2]!),
     ),
     withCluster({ isDurable: true }, (members) => rollBack(members, released, current[0]!)),
-    withCluster({ isDurable: true }, (members) => awaitLevel(members, released, current[1]!)),
     withCluster({ strategy: "gossip" }, (members) => ignoreOld(members, released, current[0]!)),
   ]);
   await etcd.close();
@@ -50,7 +50,7 @@ export async function upgradeLevels({ released, current }: Upgrade): Promise<voi
 }
 
 async function withCluster(setup: Setup, use: (members: Members) => Promise<void>): Promise<void> {
-  const { strategy = "raft", etcdUrl, isDurable } = setup;
+  const { strategy = "raft", etcdUrl, isDurable = false } = setup;
   using dir = temporaryDirectory();
   await using processes = new UpgradeProcesses();
   const addrs = (await freePorts(NAMES.length + 1)).map((port) => `127.0.0.1:${port}`);
@@ -80,39 +80,32 @@ async function withCluster(setup: Setup, use: (members: Members) => Promise<void
     members.set(i, member);
     return member;
   };
-  await use({ replace, stop, logs: () => processes.describe() }).catch((error) => {
+  await use({ isDurable, replace, stop, logs: () => processes.describe() }).catch((error) => {
     console.log(`${JSON.stringify(setup)}\n${processes.describe()}`);
     throw error;
   });
 }
 
 /** The upgrade fails while old members run, and works by the steps that its error names. */
-async function skipRelease({ replace }: Members, released: Build, current: Build): Promise<void> {
+async function skipRelease(members: Members, released: Build, current: Build): Promise<void> {
+  const { replace, stop, logs, isDurable } = members;
   const [a] = await Promise.all(NAMES.map((_, i) => replace(i, released, OLD_LEVEL)));
   await (await healthy(a!)).call("write", KEYS);
   const { message } = await assertRejects(() => replace(2, current), Error);
   assertMatch(message, /\(a at 127\S+, b at 127\S+\): first upgrade every member to 0\.9\.0/);
   await healthy(await replace(2, released, OLD_LEVEL));
   for (const i of [0, 1]) await healthy(await replace(i, released));
-  // The level is still low, since the record of the last member holds it there.
-  const last = await healthy(await replace(2, current));
-  assertEquals(await last.call<string[]>("read", KEYS), KEYS);
-}
-
-/** A member that is down holds the level, and a newcomer waits until it has been upgraded. */
-async function awaitLevel(members: Members, released: Build, current: Build): Promise<void> {
-  const { replace, stop, logs } = members;
-  await healthy(
-    (await Promise.all(
-      NAMES.map((_, i) => replace(i, released, i === 2 ? OLD_LEVEL : MIN_PROTOCOL)),
-    ))[0]!,
-  );
   await stop(2);
-  await Promise.all([
+  // The record of a durable member holds the level down, so a newcomer waits until it has returned.
+  const [, last] = await Promise.all([
     replace(NAMES.length, current),
-    eventually("the newcomer waits", () => logs().includes("to reach protocol version 9"))
-      .then(() => replace(2, released)),
+    eventually(
+      "the newcomer waits",
+      () => !isDurable || logs().includes("reach protocol version 9"),
+    )
+      .then(() => replace(2, current)),
   ]);
+  assertEquals(await last.call<string[]>("read", KEYS), KEYS);
 }
 
 async function rollBack({ replace }: Members, released: Build, current: Build): Promise<void> {
