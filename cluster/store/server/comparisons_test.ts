@@ -40,7 +40,8 @@ describe("a loaded replica", () => {
     assertEquals(awaited([]), undefined);
     assertEquals(awaited([{ name: "b" }, { name: "c", session }]), undefined);
     assertEquals(awaited([{ name: "b" }], { recovering: true }), undefined);
-    assertEquals(awaited([{ name: "b" }, { name: "c", session, disk: "fails" }]), ['"b"', '"c"']);
+    assertEquals(awaited([{ name: "b" }, { name: "c", session, disk: "fails" }]), undefined);
+    assertEquals(awaited([{ name: "b" }, { name: "c" }]), ['"b"', '"c"']);
     assertEquals(awaited([{ name: "b", session, quarantine }]), ['"b"']);
   });
 

@@ -8,6 +8,7 @@ function resigned(replicaEpoch, version) {
   const partitions = [];
   const context = {
     local: { member: "b~1" },
+    propose: () => Promise.resolve(),
     leaderships: { resign: (partition) => partitions.push(partition) },
   };
   const replicas = { all: new Map([[0, { replica: { epoch: replicaEpoch } }]]) };

@@ -49,7 +49,10 @@ async function transfer({
   const waitMs = () => pingWaitsMs[pings++ % pingWaitsMs.length];
   const links = new TransferLinks(
     clock,
-    () => hasPing ? pause(clock, roundTripMs + waitMs() + (isFair ? 0 : queueMs())) : undefined,
+    () =>
+      hasPing
+        ? pause(clock, roundTripMs + waitMs() + (isFair ? 0 : queueMs()))
+        : Promise.reject(new Error("lost")),
   );
   const send = async ({ type, index, entries }) => {
     writeDelay.committed(commitMs, true, clock.now());
@@ -126,7 +129,7 @@ describe("a snapshot transfer", () => {
       bytes: 1e6,
     }, (seen) => seen.maxChunks === 1],
     [
-      "sends one chunk at a time to a peer without pings",
+      "sends one chunk at a time to a peer whose pings fail",
       { hasPing: false, bytes: 1e6 },
       (seen) => seen.maxChunks === 1,
     ],
