@@ -15,6 +15,11 @@ function withNodeAssert(check: (node: typeof nodeAssert) => void): void {
   }
 }
 
+/** `node:assert` refuses an explicit `undefined` as a message, and that error would hide the diff. */
+function given(msg: string | undefined): [] | [string] {
+  return msg === undefined ? [] : [msg];
+}
+
 // deno-lint-ignore no-explicit-any
 type ErrorClass<E extends Error> = abstract new (...args: any[]) => E;
 
@@ -30,12 +35,12 @@ export function fail(msg?: string): never {
 
 /** Fails unless both are deeply and strictly equal. */
 export function assertEquals<T>(actual: T, expected: T, msg?: string): void {
-  withNodeAssert((node) => void node.deepStrictEqual(actual, expected, msg));
+  withNodeAssert((node) => void node.deepStrictEqual(actual, expected, ...given(msg)));
 }
 
 /** Fails when both are deeply and strictly equal. */
 export function assertNotEquals<T>(actual: T, expected: T, msg?: string): void {
-  withNodeAssert((node) => void node.notDeepStrictEqual(actual, expected, msg));
+  withNodeAssert((node) => void node.notDeepStrictEqual(actual, expected, ...given(msg)));
 }
 
 /** Fails unless `Object.is(actual, expected)`. */
@@ -44,12 +49,12 @@ export function assertStrictEquals<T>(
   expected: T,
   msg?: string,
 ): asserts actual is T {
-  withNodeAssert((node) => void node.strictEqual(actual, expected, msg));
+  withNodeAssert((node) => void node.strictEqual(actual, expected, ...given(msg)));
 }
 
 /** Fails when `Object.is(actual, expected)`. */
 export function assertNotStrictEquals<T>(actual: T, expected: T, msg?: string): void {
-  withNodeAssert((node) => void node.notStrictEqual(actual, expected, msg));
+  withNodeAssert((node) => void node.notStrictEqual(actual, expected, ...given(msg)));
 }
 
 /** Fails for `null` and `undefined`. */
@@ -68,7 +73,7 @@ export function assertStringIncludes(actual: string, expected: string, msg?: str
 
 /** Fails unless `actual` matches `expected`. */
 export function assertMatch(actual: string, expected: RegExp, msg?: string): void {
-  withNodeAssert((node) => void node.match(actual, expected, msg));
+  withNodeAssert((node) => void node.match(actual, expected, ...given(msg)));
 }
 
 /** Fails unless `actual` is an instance of `expectedType`. */
