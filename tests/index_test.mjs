@@ -332,6 +332,7 @@ import "../kit/guard_test.ts";
 import "../kit/logger_test.ts";
 import "../kit/machine_gcm_test.ts";
 import "../kit/pure/arguments_test.ts";
+import "../kit/pure/backoff_test.ts";
 import "../kit/pure/crc32_test.ts";
 import "../kit/pure/durations_test.ts";
 import "../kit/pure/event_heap_test.ts";

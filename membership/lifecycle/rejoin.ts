@@ -4,6 +4,7 @@
  * @module
  */
 import type { Address } from "../../gossip/strategy.ts";
+import { exponentialBackoffMs } from "../../kit/pure/backoff.ts";
 import type { Prng } from "../../kit/pure/prng.ts";
 import type { Clock } from "../../kit/clock.ts";
 
@@ -129,7 +130,7 @@ export function roundPauseMs(
   { intervalMs, random }: Pick<RejoinOptions, "intervalMs" | "random">,
 ): number {
   const pauseMs = aloneRounds > 0
-    ? Math.min(intervalMs, firstDelayMs * 2 ** Math.min(aloneRounds - 1, 16))
+    ? exponentialBackoffMs(firstDelayMs, Math.min(aloneRounds - 1, 16), intervalMs)
     : intervalMs;
   return pauseMs * (0.9 + 0.2 * random());
 }

@@ -5,6 +5,7 @@
  */
 import { microtask } from "../../kit/scheduling/microtask.ts";
 import type { Clock } from "../../kit/clock.ts";
+import { exponentialBackoffMs, withEqualJitter } from "../../kit/pure/backoff.ts";
 import type { Prng } from "../../kit/pure/prng.ts";
 import { MAX_VERSION } from "../wire/frame.ts";
 import type { OutgoingFrame } from "../wire/messages_codec.ts";
@@ -199,8 +200,8 @@ export class Lane {
     this.#controller = new AbortController();
     this.#drop();
     this.#state = "idle";
-    const backoffMs = Math.min(maxBackoffMs, minBackoffMs * 2 ** this.#failures);
-    this.#retryAt = clock.now() + backoffMs * (0.5 + random() / 2);
+    const backoffMs = exponentialBackoffMs(minBackoffMs, this.#failures, maxBackoffMs);
+    this.#retryAt = clock.now() + withEqualJitter(backoffMs, random());
     this.#failures = Math.min(this.#failures + 1, 16);
     counts.streamsFailed++;
     this.#options.failed(error);

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { exponentialBackoffMs } from "../../kit/pure/backoff.ts";
 import { abortable } from "@std/async";
 import type { LivenessMonitor } from "../liveness/monitor.ts";
 import { UnreachableError } from "../transport.ts";
@@ -171,11 +172,9 @@ export class SessionPool {
   }
 
   #failed(entry: Entry): void {
-    entry.failures++;
-    entry.retryAt = performance.now() + Math.min(
-      this.#options.maxBackoffMs,
-      this.#options.minBackoffMs * 2 ** (entry.failures - 1),
-    );
+    const { minBackoffMs, maxBackoffMs } = this.#options;
+    entry.retryAt = performance.now() +
+      exponentialBackoffMs(minBackoffMs, entry.failures++, maxBackoffMs);
   }
 
   #startReaping(): void {

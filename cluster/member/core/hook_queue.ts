@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { exponentialBackoffMs } from "../../../kit/pure/backoff.ts";
 
 /** Work for a partition. Equal keys identify the same task. */
 export interface Task {
@@ -21,7 +22,7 @@ export const MAX_CONCURRENT_HOOKS = 50;
 
 /** Exponential backoff for a failed hook, from 1 s to 60 s. */
 export function retryMsAfter(earlierFailures: number): number {
-  return Math.min(60_000, 1_000 * 2 ** earlierFailures);
+  return exponentialBackoffMs(1_000, earlierFailures, 60_000);
 }
 
 interface Lane<Kind> {

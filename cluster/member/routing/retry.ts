@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { exponentialBackoffMs, withEqualJitter } from "../../../kit/pure/backoff.ts";
 import { ClusterError } from "../../coordination/errors.ts";
 
 /** Marks a 503 whose request was not executed. Its value is the rejecting member's view version. */
@@ -58,7 +59,7 @@ export function isSafe(method: string): boolean {
 
 /** Exponential backoff with jitter, from 20 ms to 1 s. */
 export function backoffMs(failures: number, random: () => number = Math.random): number {
-  return Math.min(1_000, 40 * 2 ** failures) * (0.5 + random() / 2);
+  return withEqualJitter(exponentialBackoffMs(40, failures, 1_000), random());
 }
 
 /** Resolves after `forMs`, when `signal` aborts, or at the next change. */

@@ -7,6 +7,7 @@
 import { tooFewReplicas } from "../../coordination/core/replicas/min_replicas.ts";
 import type { State } from "../../coordination/core/state.ts";
 import { ClusterError } from "../../coordination/errors.ts";
+import { exponentialBackoffMs } from "../../../kit/pure/backoff.ts";
 import type { RequestOrder } from "../../../kit/pure/request_order.ts";
 import type { Claim } from "./core/claims.ts";
 import type { Declaration } from "./core/declarations.ts";
@@ -114,7 +115,7 @@ export function lockLostMessage(reason: Error): string {
 
 /** The delay after a number of consecutive failures. */
 export function backoffMs(failures: number): number {
-  return Math.min(250, 5 * 2 ** failures);
+  return exponentialBackoffMs(5, failures, 250);
 }
 
 /** The error of a call that no leader acknowledged. */

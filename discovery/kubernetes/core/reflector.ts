@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { exponentialBackoffMs } from "../../../kit/pure/backoff.ts";
 import type { Prng } from "../../../kit/pure/prng.ts";
 import type { Slice } from "./slices.ts";
 
@@ -147,7 +148,7 @@ export class Reflector {
     const { status, retryAfterMs = 0 } = failure;
     if (now - this.#failedMs > BACKOFF_RESET_MS) this.#failures = 0;
     this.#failedMs = now;
-    const backoffMs = Math.min(MAX_BACKOFF_MS, FIRST_BACKOFF_MS * 2 ** this.#failures++);
+    const backoffMs = exponentialBackoffMs(FIRST_BACKOFF_MS, this.#failures++, MAX_BACKOFF_MS);
     // An unreachable or busy server still has the events, and should not get a list from every pod
     // when it recovers.
     if (status !== undefined && status !== 429 && status !== 503) this.#version = undefined;

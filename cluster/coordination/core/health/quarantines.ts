@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { exponentialBackoffMs } from "../../../../kit/pure/backoff.ts";
 import { trimOldest } from "../../../../kit/pure/trim_oldest.ts";
 import { type BrokenLink, BrokenLinks } from "./broken_links.ts";
 import type { SetQuarantine } from "../commands.ts";
@@ -136,7 +137,7 @@ export class Quarantines {
   }
 
   #backoffMs(doublings: number): number {
-    return Math.min(this.#maxBackoffMs, this.#timing.recoveryMs * 2 ** doublings);
+    return exponentialBackoffMs(this.#timing.recoveryMs, doublings, this.#maxBackoffMs);
   }
 }
 

@@ -7,6 +7,7 @@
 import { CALL_TIMEOUT_MS } from "../../../coordination/core/timing.ts";
 import { ClusterError } from "../../../coordination/errors.ts";
 import { detached } from "../../../../kit/context.ts";
+import { exponentialBackoffMs } from "../../../../kit/pure/backoff.ts";
 import { Queue } from "../../../../kit/pure/queue.ts";
 import { wordOf } from "../../../../kit/pure/words.ts";
 import { pause, pauseAtMost } from "../../../../kit/scheduling/clock_waits.ts";
@@ -152,7 +153,7 @@ export class Channel {
         isOpen ||= !isRead && mayHaveRun(error);
         this.#fail(batch, error, isOpen);
         if (batch.every(({ isSettled }) => isSettled)) return [];
-        const backoffMs = Math.min(10 * 2 ** failures, MAX_BACKOFF_MS);
+        const backoffMs = exponentialBackoffMs(10, failures, MAX_BACKOFF_MS);
         await link.waiting(
           startEnded
             ? pauseAtMost(link.clock, backoffMs, startEnded)

@@ -4,6 +4,7 @@
  * @module
  */
 import { DeadlineTimer } from "../../../../kit/scheduling/deadline_timer.ts";
+import { exponentialBackoffMs } from "../../../../kit/pure/backoff.ts";
 import { EventHeap, type Scheduled } from "../../../../kit/pure/event_heap.ts";
 import { storedAlarmKey } from "../stored_format.ts";
 import { HUNG_ALARM_MS } from "../limits.ts";
@@ -198,7 +199,7 @@ export class Alarms implements AlarmSource {
       this.#running.delete(storageKey);
       const next = current();
       if (next === alarm) {
-        const afterMs = Math.min(FIRST_RETRY_MS * 2 ** alarm.failures++, MAX_RETRY_MS);
+        const afterMs = exponentialBackoffMs(FIRST_RETRY_MS, alarm.failures++, MAX_RETRY_MS);
         this.#schedule(alarm, this.#wallMs + afterMs);
       } else if (next !== undefined) this.#schedule(next, next.dueMs);
     };

@@ -1,3 +1,5 @@
+import { exponentialBackoffMs } from "../../../../kit/pure/backoff.ts";
+
 const MAX_BACKOFF_MS = 3_600_000;
 
 /**
@@ -8,5 +10,7 @@ const MAX_BACKOFF_MS = 3_600_000;
 export function retryDelayMs(backoffMs: number, attempt: number, token: number): number {
   const limitMs = Math.max(MAX_BACKOFF_MS, backoffMs);
   const jitter = (Math.imul(token, 0x9e3779b1) >>> 0) / 2 ** 33;
-  return Math.ceil(Math.min(backoffMs * 2 ** Math.min(attempt - 1, 32), limitMs) * (1 - jitter));
+  return Math.ceil(
+    exponentialBackoffMs(backoffMs, Math.min(attempt - 1, 32), limitMs) * (1 - jitter),
+  );
 }
