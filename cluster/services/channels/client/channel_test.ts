@@ -28,6 +28,22 @@ async function listen(handle) {
   return { until, subscription, count: (count) => until(() => seen.length >= count) };
 }
 
+/** Holds the subscriptions that clients send to members on this thread, until it is disposed. */
+function holdSubscriptions() {
+  const { handle } = ChannelRelay.prototype;
+  const released = Promise.withResolvers();
+  ChannelRelay.prototype.handle = async function (request, ...rest) {
+    if (request.kind === "subscribe") await released.promise;
+    return await handle.call(this, request, ...rest);
+  };
+  return {
+    [Symbol.dispose]() {
+      ChannelRelay.prototype.handle = handle;
+      released.resolve();
+    },
+  };
+}
+
 describe("a client's channel", { ...needs("net", "env", "sys"), timeout: 120_000 }, () => {
   it("reaches members and clients in order, and continues at another member with a gap", async () => {
     await using a = await join({ name: "a" });
@@ -43,13 +59,18 @@ describe("a client's channel", { ...needs("net", "env", "sys"), timeout: 120_000
     assertEquals(await atA.channel("news").subscriberCount(), 3);
     second.subscription.close();
 
-    await b.close({ signal: AbortSignal.abort() }).catch(() => {});
     const gaps = (seen) => seen.filter((item) => item === "gap").length;
-    await client.until((seen) => gaps(seen) > 0);
+    let gapsBefore;
+    {
+      // A client that subscribes at "a" before its old stream breaks reports both gaps as one.
+      using _held = holdSubscriptions();
+      await b.close({ signal: AbortSignal.abort() }).catch(() => {});
+      gapsBefore = gaps(await client.until((seen) => gaps(seen) > 0));
+    }
     await listen(atB.channel("other")); // resolves once the new stream has all subscriptions
     await atB.channel("news").publish("later");
     const seen = await client.until((seen) => seen.includes("later"));
-    assertEquals([gaps(seen) >= 2, seen.at(-1)], [true, "later"]);
+    assertEquals([gaps(seen) > gapsBefore, seen.at(-1)], [true, "later"]);
     assertEquals(await channel(a, "news").subscriberCount(), 2);
 
     const last = atB.channel("news").publish("last");
