@@ -110,15 +110,10 @@ async function connect(settings: Settings): Promise<ClusterClient> {
 
 type DataModule = typeof import("./data/open.ts");
 
-/** Shared, as Deno 2.8.0 fails concurrent imports. A client has no health, so browsers are spared `loadModule()`. */
-let loading: Promise<DataModule> | undefined;
-
+/** A client has no health, so browsers are spared `loadModule()`. */
 async function loadData(): Promise<DataModule> {
-  loading ??= import("./data/open.ts").finally(() => {
-    loading = undefined;
-  });
   // In a browser bundle the module is empty.
-  const loaded = { ...await loading };
+  const loaded = { ...await import("./data/open.ts") };
   if (loaded.openData !== undefined) return loaded;
   throw new TypeError(
     "Cannot create a client with 'secret', 'tls' or no 'endpoints' in a browser bundle: bundle it for Node",

@@ -1,6 +1,5 @@
 // @ts-nocheck: test code
 /** A program that prints the trace hashes of fixed seeds, for comparison between runtimes. */
-import process from "node:process";
 import { runAnyPlan, runPlan } from "./run.ts";
 import { raft } from "../protocols/raft.ts";
 import { scuttlebutt } from "../protocols/scuttlebutt.ts";
@@ -22,5 +21,4 @@ export function traces(): string {
   }).join(" ");
 }
 
-// Node 22 lacks `import.meta.main`.
-if (process.argv[1]?.endsWith("_harness_trace.ts")) console.log(traces());
+if (import.meta.main) console.log(traces());

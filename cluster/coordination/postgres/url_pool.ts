@@ -63,11 +63,11 @@ function trustSystemRoots(options: object, url: string): void {
 
 /** The operating system's roots and the runtime's. `undefined` stands for the runtime's alone. */
 function systemRoots(): readonly string[] | undefined {
-  // Node has it from 22.15.
-  const { getCACertificates: list } = tls as { getCACertificates?(type: string): string[] };
   try {
-    const system = isGranted({ name: "sys" }) ? list?.("system") : undefined;
-    return system?.length ? [...new Set([...system, ...list!("default")])] : undefined;
+    const system = isGranted({ name: "sys" }) ? tls.getCACertificates("system") : [];
+    return system.length > 0
+      ? [...new Set([...system, ...tls.getCACertificates("default")])]
+      : undefined;
   } catch {
     return undefined;
   }

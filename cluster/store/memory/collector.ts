@@ -25,7 +25,7 @@ const BURST_BYTES = MIB;
 export interface Heap {
   /** `rss` is of the whole process. */
   usage(): Pick<NodeJS.MemoryUsage, "rss" | "heapTotal" | "external">;
-  /** Runs a full collection, if the runtime can. */
+  /** Runs a full collection. */
   collect(): void;
 }
 
@@ -70,11 +70,10 @@ function bytesOf({ heapTotal, external }: ReturnType<Heap["usage"]>): number {
 let gc: (() => void) | undefined;
 
 function collect(): void {
-  (gc ??= exposedGc() ?? (() => {}))();
+  (gc ??= exposedGc())();
 }
 
-/** Deno 2.8 ignores `setFlagsFromString`, and needs `--v8-flags=--expose-gc`. */
-function exposedGc(): (() => void) | undefined {
+function exposedGc(): () => void {
   const { runInNewContext } = process.getBuiltinModule("node:vm");
   // The flag stays set, since another thread may be between these two lines.
   process.getBuiltinModule("node:v8").setFlagsFromString("--expose-gc");
