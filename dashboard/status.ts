@@ -161,7 +161,7 @@ export interface Status {
   readonly held?: readonly HeldReplica[] | undefined;
   /** The latest last. */
   readonly events: readonly EventStatus[];
-  /** What the application keeps. Not for a `Node`, with `gossip()`, or below protocol level 2. */
+  /** What the application keeps. Not for a `Node`, or with `gossip()`. */
   readonly inventory?: Inventory | undefined;
 }
 

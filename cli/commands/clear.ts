@@ -68,14 +68,14 @@ function contentsOf(inventory: Inventory, target: ClearTarget, name: string): st
     case "queue": {
       const queue = inventory.queues.find(isNamed);
       if (queue === undefined) return undefined;
-      const { waiting, delayed, failed, active, workers, bytes, memoryBytes = bytes } = queue;
+      const { waiting, delayed, failed, active, workers, memoryBytes } = queue;
       const kept = active > 0 ? `, besides ${counted(active, "active task")} that will stay` : "";
       const tasks = counted(waiting + delayed + failed, "task") + kept;
       const results = `Any kept results are deleted too; with them it holds ${size(memoryBytes)}`;
       return `${counted(workers, "worker")} and ${tasks}. ${results}`;
     }
     case "bullmq": {
-      const queue = inventory.bullmqQueues?.find(isNamed);
+      const queue = inventory.bullmqQueues.find(isNamed);
       if (queue === undefined) return undefined;
       const jobs = Object.values(queue.counts).reduce((sum, count) => sum + count);
       return `${counted(queue.workers, "worker")} and ${counted(jobs, "job")}`;

@@ -22,7 +22,6 @@ import {
   remarksOf,
   RUN_TONES,
   scheduleOf,
-  sizeIfKnown,
   waitersOf,
 } from "../../dashboard/core/inventory_words.ts";
 import { percent, size } from "../../dashboard/core/words.ts";
@@ -199,9 +198,9 @@ export async function stores(invocation: Invocation): Promise<Outcome> {
         kind.live,
         kind.events,
         kind.members || ["not declared", "warn"],
-        kind.stored ?? "",
-        kind.alarms ?? "",
-        sizeIfKnown(kind.bytes),
+        kind.stored,
+        kind.alarms,
+        size(kind.bytes),
       ]),
     ),
     table(
@@ -225,7 +224,7 @@ export async function stores(invocation: Invocation): Promise<Outcome> {
         size(memory.evictableBytes),
         size(memory.objectBytes),
         size(memory.taskBytes),
-        ...hasBullmq ? [size(memory.bullmqBytes ?? 0)] : [],
+        ...hasBullmq ? [size(memory.bullmqBytes)] : [],
       ]),
     ),
   ];
@@ -257,7 +256,7 @@ export async function inventoryOf(
   if (inventory === undefined) {
     throw new Failure(
       "failed",
-      `${self} reports no jobs, queues or stores: it uses gossip(), has not joined yet, or the cluster is not fully upgraded`,
+      `${self} reports no jobs, queues or stores: it uses gossip(), or has not joined yet`,
     );
   }
   const selected = <T extends { readonly name: string }>(rows: readonly T[]) =>
@@ -271,7 +270,7 @@ export async function inventoryOf(
     sets: sets && selected(sets),
     kinds: selected(kinds),
     queues: selected(queues),
-    bullmqQueues: bullmqQueues && selectBullmqQueues(bullmqQueues, prefix),
+    bullmqQueues: selectBullmqQueues(bullmqQueues, prefix),
   };
 }
 

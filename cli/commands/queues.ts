@@ -11,12 +11,7 @@ import {
   MAX_LISTED,
 } from "../../dashboard/core/inventory.ts";
 import { BULLMQ_STATES } from "../../dashboard/core/bullmq_status.ts";
-import {
-  isUnserved,
-  oldestReadyOf,
-  relative,
-  sizeIfKnown,
-} from "../../dashboard/core/inventory_words.ts";
+import { isUnserved, oldestReadyOf, relative } from "../../dashboard/core/inventory_words.ts";
 import { counted, size } from "../../dashboard/core/words.ts";
 import { encodeData } from "../../cluster/services/queues/caller/data.ts";
 import { shown } from "../../kit/pure/words.ts";
@@ -72,7 +67,7 @@ async function list(invocation: Invocation): Promise<Outcome> {
     queue.delayed,
     queue.active,
     queue.failed,
-    size(queue.memoryBytes ?? queue.bytes),
+    size(queue.memoryBytes),
     oldestReadyOf(queue),
     queue.workers,
     queue.added,
@@ -93,7 +88,7 @@ async function list(invocation: Invocation): Promise<Outcome> {
     "DONE",
     "FAILED ATTEMPTS",
   ];
-  const tables = [table(head, rows), bullmqTable(inventory.bullmqQueues ?? [])];
+  const tables = [table(head, rows), bullmqTable(inventory.bullmqQueues)];
   return report(invocation, inventory, ["queues", "bullmqQueues"], tables, "There are no queues.");
 }
 
@@ -111,7 +106,7 @@ function bullmqTable(queues: readonly BullmqQueueStatus[]): readonly string[] {
       queue.isPaused ? ["paused", "warn"] : isUnserved(queue) ? ["no worker", "warn"] : "",
       ...BULLMQ_STATES.map((state) => queue.counts[state]),
       queue.workers,
-      sizeIfKnown(queue.memoryBytes),
+      size(queue.memoryBytes),
     ]),
   );
 }
@@ -121,7 +116,7 @@ function bullmqTable(queues: readonly BullmqQueueStatus[]): readonly string[] {
  *
  * @throws {Failure} When only BullMQ has a queue of this name.
  */
-function refuseBullmq({ queues, bullmqQueues = [] }: Inventory, queue: string): void {
+function refuseBullmq({ queues, bullmqQueues }: Inventory, queue: string): void {
   if (queues.some(({ name }) => name === queue)) return;
   if (!bullmqQueues.some((one) => one.name === queue || bareNameOf(one) === queue)) return;
   throw new Failure(

@@ -82,9 +82,8 @@ export function internalsOf(cluster: object, action: string): Internals {
 /** @throws {TypeError} If they come from another version of the package. */
 export function ofThisRelease<T extends HostInternals>(internals: T, action: string): T {
   if (internals.release === RELEASE) return internals;
-  const other = internals.release ?? "an older release";
   throw new TypeError(
-    `Cannot ${action} as 'cluster' comes from another version of @ck/cluster (${other}) than this import (${RELEASE}): install a single version`,
+    `Cannot ${action} as 'cluster' comes from another version of @ck/cluster (${internals.release}) than this import (${RELEASE}): install a single version`,
   );
 }
 

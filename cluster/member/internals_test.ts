@@ -14,11 +14,9 @@ test("a second copy of the accessor reaches the same internals", needs("read"), 
 });
 
 test("a cluster from another package version is rejected with that version's name", () => {
-  for (const release of ["99.0.0", undefined]) {
-    assertThrows(
-      () => internalsOf({ [Symbol.for("@ck/cluster/internals")]: { release } }, "test"),
-      TypeError,
-      `another version of @ck/cluster (${release ?? "an older release"})`,
-    );
-  }
+  assertThrows(
+    () => internalsOf({ [Symbol.for("@ck/cluster/internals")]: { release: "99.0.0" } }, "test"),
+    TypeError,
+    "another version of @ck/cluster (99.0.0)",
+  );
 });

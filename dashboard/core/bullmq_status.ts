@@ -24,6 +24,9 @@ export interface BullmqQueueStatus {
   readonly isPaused: boolean;
   /** In members and clients. */
   readonly workers: number;
-  /** Its share of the memory budget, without replicas. Members before 0.7.0 leave it out. */
-  readonly memoryBytes?: number | undefined;
+  /** Its share of the memory budget, without replicas. */
+  readonly memoryBytes: number;
 }
+
+/** A queue as its leader counts it, before the inventory adds its memory. */
+export type BullmqQueueCounts = Omit<BullmqQueueStatus, "memoryBytes">;

@@ -45,12 +45,12 @@ export interface KindStatus {
   readonly live: number;
   /** Calls, requests, messages and alarms, over the members' lifetimes. */
   readonly events: number;
-  /** Its objects with stored entries. Members before 0.7.0 report neither this nor the next two. */
-  readonly stored?: number | undefined;
+  /** Its objects with stored entries. */
+  readonly stored: number;
   /** The alarms that are set. */
-  readonly alarms?: number | undefined;
+  readonly alarms: number;
   /** The memory of its storage and alarms, without replicas. */
-  readonly bytes?: number | undefined;
+  readonly bytes: number;
 }
 
 /** One queue. `added`, `done` and `failedAttempts` are sums over the members' lifetimes. */
@@ -64,8 +64,8 @@ export interface QueueStatus {
   readonly failed: number;
   /** Without replicas. */
   readonly bytes: number;
-  /** `bytes` plus states, kept results and indexes. Members before 0.7.0 leave it out. */
-  readonly memoryBytes?: number | undefined;
+  /** `bytes` plus states, kept results and indexes. */
+  readonly memoryBytes: number;
   /** For how long the oldest task has been ready to run; `undefined` if none is. */
   readonly oldestReadyAgeMs?: number | undefined;
   readonly workers: number;
@@ -91,8 +91,8 @@ export interface MemoryStatus {
   readonly objectBytes: number;
   /** The part in the tasks of queues. */
   readonly taskBytes: number;
-  /** The part in BullMQ's queues. Members before 0.5.0 leave it out. */
-  readonly bullmqBytes?: number | undefined;
+  /** The part in BullMQ's queues. */
+  readonly bullmqBytes: number;
   /** `undefined` without a limit, and for the default one until the member has data. */
   readonly budgetBytes?: number | undefined;
   /** Present if the member persists its data in PostgreSQL. */
@@ -136,9 +136,9 @@ export interface Inventory {
   readonly kinds: readonly KindStatus[];
   /** Those that need attention first. */
   readonly queues: readonly QueueStatus[];
-  /** Those that need attention first. Members before 0.5.0 leave it out. */
-  readonly bullmqQueues?: readonly BullmqQueueStatus[] | undefined;
-  /** How many stores and queues have a policy, and the limit of each number. Members before 0.8.0 leave it out. */
+  /** Those that need attention first. */
+  readonly bullmqQueues: readonly BullmqQueueStatus[];
+  /** How many stores and queues have a policy, and the limit of each number. Only in the whole cluster's inventory. */
   readonly policies?: Readonly<Record<"stores" | "queues" | "limit", number>> | undefined;
   readonly memory: readonly MemoryStatus[];
   /** The oldest first. */

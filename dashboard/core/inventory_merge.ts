@@ -30,14 +30,14 @@ const STORE_COUNTERS = [
   "failures",
   "evictions",
 ] as const;
-const KIND_COUNTERS = ["members", "live", "events"] as const;
-const KIND_SIZES = ["stored", "alarms", "bytes"] as const;
+const KIND_COUNTERS = ["members", "live", "events", "stored", "alarms", "bytes"] as const;
 const QUEUE_COUNTERS = [
   "waiting",
   "delayed",
   "active",
   "failed",
   "bytes",
+  "memoryBytes",
   "workers",
   "added",
   "done",
@@ -46,8 +46,8 @@ const QUEUE_COUNTERS = [
 const COUNTS = ["locks", "lockWaiters", "singletons"] as const;
 const RATES = ["readsPerSecond", "writesPerSecond", "failuresPerSecond"] as const;
 
-function numbers(names: readonly string[], shape: Shape = number): Record<string, Shape> {
-  return Object.fromEntries(names.map((name) => [name, shape]));
+function numbers(names: readonly string[]): Record<string, Shape> {
+  return Object.fromEntries(names.map((name) => [name, number]));
 }
 
 const HOLDERS = optional(list(record({
@@ -83,30 +83,26 @@ const INVENTORY = record({
   stores: STORES,
   lists: optional(STORES),
   sets: optional(STORES),
-  kinds: list(
-    record({ name: text, ...numbers(KIND_COUNTERS), ...numbers(KIND_SIZES, optional(number)) }),
-  ),
+  kinds: list(record({ name: text, ...numbers(KIND_COUNTERS) })),
   queues: list(
     record({
       name: text,
       ...numbers(QUEUE_COUNTERS),
-      memoryBytes: optional(number),
       oldestReadyAgeMs: optional(number),
       isPaused: optional(flag),
       lastFailure: optional(record({ atMs: date, trace: text })),
     }),
   ),
-  bullmqQueues: optional(list(record({
+  bullmqQueues: list(record({
     name: text,
     counts: record(numbers(BULLMQ_STATES)),
     isPaused: flag,
     workers: number,
-    memoryBytes: optional(number),
-  }))),
+    memoryBytes: number,
+  })),
   memory: list(record({
     member: text,
-    ...numbers(["dataBytes", "evictableBytes", "objectBytes", "taskBytes"]),
-    bullmqBytes: optional(number),
+    ...numbers(["dataBytes", "evictableBytes", "objectBytes", "taskBytes", "bullmqBytes"]),
     budgetBytes: optional(number),
     database: optional(
       record({ commitMs: optional(number), ...numbers(["writtenRows", "loadedRows", "loading"]) }),
@@ -160,11 +156,7 @@ export function mergeInventories(
     stores: mergedStores("stores"),
     ...(parts.some(({ lists }) => lists?.length) && { lists: mergedStores("lists") }),
     ...(parts.some(({ sets }) => sets?.length) && { sets: mergedStores("sets") }),
-    kinds: merged<Row<"kinds">>(
-      "kinds",
-      (rows) => sum(rows, [...KIND_COUNTERS, ...KIND_SIZES]),
-      () => 0,
-    ),
+    kinds: merged<Row<"kinds">>("kinds", (rows) => sum(rows, KIND_COUNTERS), () => 0),
     queues: merged(
       "queues",
       combineQueues,
@@ -185,13 +177,13 @@ export function mergeInventories(
 }
 
 /** The first row, with some fields summed over all. */
-function sum<K extends string, T extends Readonly<Partial<Record<K, number | undefined>>>>(
+function sum<K extends string, T extends Readonly<Record<K, number>>>(
   rows: readonly T[],
   fields: readonly K[],
 ): T {
   const totals = fields.map((
     field,
-  ) => [field, rows.reduce((total, row) => total + (row[field] ?? 0), 0)]);
+  ) => [field, rows.reduce((total, row) => total + row[field], 0)]);
   return { ...rows[0]!, ...Object.fromEntries(totals) };
 }
 
@@ -225,7 +217,6 @@ function combineQueues(rows: readonly QueueStatus[]): QueueStatus {
   );
   return {
     ...sum(rows, QUEUE_COUNTERS),
-    memoryBytes: rows.reduce((total, row) => total + (row.memoryBytes ?? row.bytes), 0),
     oldestReadyAgeMs: largest(rows, "oldestReadyAgeMs"),
     ...(lastFailure && { lastFailure }),
   };

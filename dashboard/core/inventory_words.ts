@@ -141,13 +141,8 @@ export function queueNoticesOf(queues: readonly QueueStatus[]): readonly string[
   ].filter((notice) => notice !== false);
 }
 
-/** Empty if an older member reports none. */
-export function sizeIfKnown(bytes: number | undefined): string {
-  return bytes === undefined ? "" : size(bytes);
-}
-
 /** `2 stored objects and 1 alarm (1.5 KiB)`. */
-export function contentsOfKind({ stored = 0, alarms = 0, bytes = 0 }: KindStatus): string {
+export function contentsOfKind({ stored, alarms, bytes }: KindStatus): string {
   return `${counted(stored, "stored object")} and ${counted(alarms, "alarm")} (${size(bytes)})`;
 }
 

@@ -26,7 +26,6 @@ import {
   remarksOf,
   RUN_TONES,
   scheduleOf,
-  sizeIfKnown,
   waitersOf,
   workersToneOf,
 } from "../core/inventory_words.ts";
@@ -58,7 +57,7 @@ export function inventorySections(
     memory: when(hasStores || inventory?.memory.some(({ dataBytes }) => dataBytes > 0), memory),
     jobs: when(inventory?.jobs.length, jobs),
     queues: when(inventory?.queues.length, queues),
-    bullmq: when(inventory?.bullmqQueues?.length, bullmq),
+    bullmq: when(inventory?.bullmqQueues.length, bullmq),
     stores: when(hasStores, stores),
     collections: when(hasCollections, collections),
     locks: when(Object.values(inventory?.counts ?? {}).some(Boolean), locks),
@@ -151,7 +150,7 @@ function queues(inventory: Inventory, nowMs: number): Markup {
     queueName(queue),
     ...[queue.waiting, queue.delayed, queue.active].map((count) => count.toLocaleString("en")),
     markup`<span class="${queue.failed > 0 && "bad"}">${queue.failed.toLocaleString("en")}</span>`,
-    size(queue.memoryBytes ?? queue.bytes),
+    size(queue.memoryBytes),
     oldestReadyOf(queue),
     markup`<span class="${workersToneOf(queue)}">${queue.workers}</span>`,
     ...[queue.added, queue.done, queue.failedAttempts].map(compact),
@@ -176,7 +175,7 @@ ${scrolling("Queues", facts(titles, rows))}${queueFailures(inventory, nowMs)}`;
 }
 
 function bullmq(inventory: Inventory): Markup {
-  const rows = inventory.bullmqQueues!.map((queue) => [
+  const rows = inventory.bullmqQueues.map((queue) => [
     queueName(queue),
     ...BULLMQ_STATES.map((state) => {
       const count = queue.counts[state];
@@ -184,12 +183,12 @@ function bullmq(inventory: Inventory): Markup {
       return markup`<span class="${tone}">${count.toLocaleString("en")}</span>`;
     }),
     markup`<span class="${isUnserved(queue) && "warn"}">${queue.workers}</span>`,
-    sizeIfKnown(queue.memoryBytes),
+    size(queue.memoryBytes),
   ]);
   const states = BULLMQ_STATES.map((state) =>
     state[0]!.toUpperCase() + state.slice(1).replace("-", " ")
   );
-  const bytes = Math.max(0, ...inventory.memory.map(({ bullmqBytes = 0 }) => bullmqBytes));
+  const bytes = Math.max(0, ...inventory.memory.map(({ bullmqBytes }) => bullmqBytes));
   const aside = markup`<small>${size(bytes)} on the fullest member</small>`;
   return markup`${head("BullMQ", inventory, ["bullmqQueues"], aside)}
 ${scrolling("BullMQ's queues", facts(["Queue", ...states, "Workers", "Size"], rows))}`;
@@ -233,9 +232,9 @@ function kinds(inventory: Inventory): Markup {
     live.toLocaleString("en"),
     compact(events),
     members,
-    stored?.toLocaleString("en"),
-    alarms?.toLocaleString("en"),
-    sizeIfKnown(bytes),
+    stored.toLocaleString("en"),
+    alarms.toLocaleString("en"),
+    size(bytes),
   ]);
   const titles = ["Kind", "Live", "Events", "Members", "Stored", "Alarms", "Size"];
   return markup`${head("Objects", inventory, ["kinds"])}

@@ -29,10 +29,11 @@ export interface TrackedSocket {
   cut(): void;
 }
 
-/** The members that release 0.8.0 has too. The others are missing if such a copy made the listener. */
-export type SharedRequests =
-  & Pick<Requests, "closesConnections" | "refuses" | "servesPeers" | "count" | "running">
-  & Partial<Pick<Requests, "drain" | "isBusy">>;
+/** The members that a copy of release 0.9.0 has too, since it may have made the listener. */
+export type SharedRequests = Pick<
+  Requests,
+  "closesConnections" | "refuses" | "servesPeers" | "count" | "running" | "drain" | "isBusy"
+>;
 
 /** The open listeners of `listen()` in this process. Other copies of the package use them too. */
 export const openListeners: Map<

@@ -11,7 +11,7 @@ export interface ReplicaQuery {
   readonly partitions: readonly number[];
   /** Leader epochs up to this one are fenced from now on. */
   readonly epoch: number;
-  /** The tag of the generation to which `epoch` belongs. */
+  /** The tag of the generation to which `epoch` belongs. A query at {@link LOWEST_EPOCH} needs none. */
   readonly generation?: number;
 }
 

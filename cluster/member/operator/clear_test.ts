@@ -1,7 +1,6 @@
 // @ts-nocheck: test code
 import { assert, assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import { describe, it } from "node:test";
-import { isInventory, mergeInventories } from "../../../dashboard/core/inventory_merge.ts";
 import { kindNoticesOf } from "../../../dashboard/core/inventory_words.ts";
 import { SLOW } from "../../services/jobs/api/_harness.ts";
 import { queue } from "../../services/messaging.ts";
@@ -45,10 +44,6 @@ describe("an operator", () => {
     assertEquals(summary(found), [["cart", 0, 20, 20], ["carts", 3, 20, 20]]);
     assert(found.kinds[0].bytes > 20_000 && found.kinds[0].bytes < 40_000);
     assertStringIncludes(kindNoticesOf(found).join(), '"cart", which has 20 stored objects and 20');
-
-    const older = { ...found, kinds: [{ name: "cart", members: 1, live: 0, events: 0 }] };
-    assert(isInventory(older));
-    assertEquals(summary(mergeInventories([older, found], 10))[0], ["cart", 1, 20, 20]);
 
     await run(clear("kind", "cart"));
     assertEquals(summary(await inventory()), [["carts", 3, 20, 20]]);

@@ -66,12 +66,12 @@ export async function closeWithListeners(
       if (requests.servesPeers && some(({ isMounted }) => isMounted)) {
         // Locks and objects work best while peers reach the member.
         const drainWhile = (holds: () => boolean) =>
-          wait(() => (requests.drain?.(performance.now()), holds()));
+          wait(() => (requests.drain(performance.now()), holds()));
         const running = [...requests.running];
         await drainWhile(() => running.some((request) => requests.running.has(request)));
         if (some(({ isMounted, context }) => isMounted && context?.needsServer === true)) {
           requests.refuses = true;
-          return await drainWhile(() => requests.isBusy ?? requests.running.size > 0);
+          return await drainWhile(() => requests.isBusy);
         }
       }
       await listener.shutdown({ timeoutMs: leftMs() });

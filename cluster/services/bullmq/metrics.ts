@@ -3,8 +3,7 @@
  *
  * @module
  */
-import type { BullmqQueueStatus } from "../../../dashboard/core/inventory.ts";
-import { BULLMQ_STATES } from "../../../dashboard/core/bullmq_status.ts";
+import { BULLMQ_STATES, type BullmqQueueCounts } from "../../../dashboard/core/bullmq_status.ts";
 import { NamedCounters } from "../../../kit/pure/named_counters.ts";
 import type { Sample } from "../../../metrics/_pulled.ts";
 import type { ServiceContext } from "../../member/service.ts";
@@ -12,7 +11,7 @@ import { BULLMQ_NAMESPACE } from "../../store/core/keys.ts";
 import type { Labelled, MetricTables } from "../../member/monitoring/metrics/metric_tables.ts";
 import { BULLMQ_SERVICE } from "./engine/method.ts";
 
-type Queues = readonly BullmqQueueStatus[];
+type Queues = readonly BullmqQueueCounts[];
 
 export function bullmqMetrics(context: ServiceContext): MetricTables {
   /** Remembers the labels in use, so that they are bounded over time, and a former leader reports 0. */
@@ -23,9 +22,9 @@ export function bullmqMetrics(context: ServiceContext): MetricTables {
     labels.expire(context.clock.now(), (label) => groups.has(label));
     return [...labels.all].map(([queue, group]) => [{ queue }, groups.get(group) ?? []]);
   };
-  const sum = (queues: Queues, read: (queue: BullmqQueueStatus) => number) =>
+  const sum = (queues: Queues, read: (queue: BullmqQueueCounts) => number) =>
     queues.reduce((total, queue) => total + read(queue), 0);
-  const byQueue = (read: (queue: BullmqQueueStatus) => number) => () =>
+  const byQueue = (read: (queue: BullmqQueueCounts) => number) => () =>
     led().map(([labels, queues]): Sample => [labels, sum(queues, read)]);
   return {
     gauges: {

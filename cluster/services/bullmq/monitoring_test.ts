@@ -3,7 +3,7 @@ import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import { Queue, Worker } from "bullmq";
 import { describe, it } from "node:test";
 import { gatherInventory } from "../../member/monitoring/inventory/gather.ts";
-import { isInventory, mergeInventories } from "../../../dashboard/core/inventory_merge.ts";
+import { isInventory } from "../../../dashboard/core/inventory_merge.ts";
 import { clusterOf, range } from "../../store/_harness.ts";
 import { runtimeOf } from "../../store/wal/_harness.ts";
 import { needs } from "../../../tests/_needs.ts";
@@ -102,12 +102,11 @@ describe("the monitoring of BullMQ's queues", needs("env", "read", "sys"), () =>
 
   it("starts no service on a member without BullMQ", async () => {
     const { world, members: [a] } = await clusterOf("a");
-    const { bullmqQueues, ...old } = await inventoryAt(world, a);
+    const found = await inventoryAt(world, a), { bullmqQueues } = found;
     assert(!(await scrape([a])).includes("clusterkit_bullmq_jobs{"));
     assertEquals([bullmqQueues, runtimeOf(a).components.find(BULLMQ_SERVICE)], [[], undefined]);
-    old.memory = old.memory.map(({ bullmqBytes: _, ...rest }) => rest);
-    assert(isInventory(old));
-    assertEquals(mergeInventories([old, old], 100).bullmqQueues, []);
-    assert(!isInventory({ ...old, bullmqQueues: [{ name: "x", isPaused: false, workers: 0 }] }));
+    assert(isInventory(found));
+    const uncounted = { name: "x", isPaused: false, workers: 0, memoryBytes: 0 };
+    assert(!isInventory({ ...found, bullmqQueues: [uncounted] }));
   });
 });

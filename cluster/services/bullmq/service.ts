@@ -34,8 +34,10 @@ export const bullmq: Service<BullmqClientRequest["type"]> = {
       (entries) => entries.managedBytesOf(BULLMQ_NAMESPACE),
     );
     return {
-      bullmqQueues: selectBullmqQueues(queues, prefix)
-        .map((queue) => ({ ...queue, memoryBytes: bytes.get(queue.name) ?? 0 })),
+      bullmqQueues: selectBullmqQueues(
+        queues.map((queue) => ({ ...queue, memoryBytes: bytes.get(queue.name) ?? 0 })),
+        prefix,
+      ),
       memory: { bullmqBytes: context.data.replicas.usage.bytesOf(BULLMQ_NAMESPACE) },
     };
   },

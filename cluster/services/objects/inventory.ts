@@ -23,6 +23,8 @@ const OBJECTS: Method<ObjectsQuery, readonly ObjectStatus[]> = jsonMethod(
 /** The request names a kind whose stored alarms an operator has deleted. */
 const FORGET_ALARMS: Method<string, true> = jsonMethod("forget alarms", "bulk");
 
+const NOTHING_STORED = { stored: 0, alarms: 0, bytes: 0 };
+
 /** An object that is in memory or has stored data. */
 export interface ObjectStatus {
   readonly key: string;
@@ -77,7 +79,10 @@ export async function objectInventory(
   const stored = ledEntries(context).flatMap(({ kinds }) => [...kinds.all.values()])
     .map((size) => ({ ...size, members: 0, live: 0, events: 0 }));
   return {
-    kinds: selected([...declared, ...stored], query),
+    kinds: selected(
+      [...declared.map((kind) => ({ ...kind, ...NOTHING_STORED })), ...stored],
+      query,
+    ),
     memory: { objectBytes: data.replicas.usage.bytesOf(OBJECTS_NAMESPACE) },
   };
 }

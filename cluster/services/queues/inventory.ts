@@ -17,6 +17,9 @@ const MAX_TRACES = 20;
 const MAX_TRACE_LENGTH = 3_000;
 const NO_TASKS = { waiting: 0, delayed: 0, active: 0, failed: 0, bytes: 0 };
 
+/** A queue's row, before the inventory adds its memory. */
+export type LocalQueue = Omit<QueueStatus, "memoryBytes">;
+
 /** The counters of the queues that this member has added to or worked on. */
 export function usedQueues(context: ServiceContext): ReadonlyMap<string, QueueCounters> {
   return context.components.find(COUNTERS_SERVICE)?.all ?? new Map();
@@ -30,7 +33,7 @@ export function usedQueues(context: ServiceContext): ReadonlyMap<string, QueueCo
 export function localQueues(
   context: ServiceContext,
   others: Iterable<string> = [],
-): readonly QueueStatus[] {
+): readonly LocalQueue[] {
   const queues = context.components.find(QUEUE_SERVICE)?.queues;
   const led = new Map(queues?.map((queue) => [queue.name, queue]));
   const used = usedQueues(context);

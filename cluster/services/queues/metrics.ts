@@ -4,12 +4,11 @@
  *
  * @module
  */
-import type { QueueStatus } from "../../../dashboard/core/inventory.ts";
 import type { ServiceContext } from "../../member/service.ts";
 import type { QueueCounters } from "./caller/counters.ts";
 import { NamedCounters } from "../../../kit/pure/named_counters.ts";
 import type { Sample } from "../../../metrics/_pulled.ts";
-import { localQueues, usedQueues } from "./inventory.ts";
+import { type LocalQueue, localQueues, usedQueues } from "./inventory.ts";
 import type { Labelled, MetricTables } from "../../member/monitoring/metrics/metric_tables.ts";
 
 const STATES = ["waiting", "delayed", "active", "failed"] as const;
@@ -17,13 +16,13 @@ const STATES = ["waiting", "delayed", "active", "failed"] as const;
 export function queueMetrics(context: ServiceContext): MetricTables {
   /** Remembers the labels in use, so that they are bounded over time, and an empty queue reports 0. */
   const labels = new NamedCounters(() => ({}));
-  const led = (): Labelled<readonly QueueStatus[]> => {
+  const led = (): Labelled<readonly LocalQueue[]> => {
     const queues = localQueues(context);
     const groups = Map.groupBy(queues, ({ name }) => labels.of(name));
     labels.expire(context.clock.now(), (label) => groups.has(label));
     return [...labels.all].map(([queue, group]) => [{ queue }, groups.get(group) ?? []]);
   };
-  const sum = (queues: readonly QueueStatus[], field: typeof STATES[number] | "bytes") =>
+  const sum = (queues: readonly LocalQueue[], field: typeof STATES[number] | "bytes") =>
     queues.reduce((total, queue) => total + queue[field], 0);
   const used = (): Labelled<QueueCounters> =>
     [...usedQueues(context)].map(([queue, counters]) => [{ queue }, counters]);

@@ -33,14 +33,14 @@ export class Hits implements Workload {
   /** Reported at the end, since a run with two clusters is excused only then. */
   violation: string | undefined;
   /** These members name no limit, and have no room for pending hits, so they log every hit. */
-  readonly #old = new Set<Process>();
-  readonly #oldChance: number;
+  readonly #logging = new Set<Process>();
+  readonly #loggingChance: number;
   #visitors = 0;
   #hasFaults = true;
 
   constructor(world: ClusterWorld) {
     this.world = world;
-    this.#oldChance = world.chance(0.3) ? 0.5 : 0;
+    this.#loggingChance = world.chance(0.3) ? 0.5 : 0;
     void this.load(() => this.#hasFaults);
   }
 
@@ -50,11 +50,11 @@ export class Hits implements Workload {
   }
 
   attach(process: Process, random: Prng): void {
-    if (random() < this.#oldChance) this.#old.add(process);
+    if (random() < this.#loggingChance) this.#logging.add(process);
     const later = (act: () => void) =>
       void process.sim.clock.setTimer(random() * MAX_REPEAT_DELAY_MS, act);
     onEngineStart(process.cluster, ({ data }) => {
-      if (this.#old.has(process)) data.replicas.usage.pendingHitBytes += MAX_PENDING_HIT_BYTES;
+      if (this.#logging.has(process)) data.replicas.usage.pendingHitBytes += MAX_PENDING_HIT_BYTES;
       const route = data.route.bind(data);
       data.route = (partition, hit, callback) => {
         const draw = this.isLossy && isHit(hit) ? random() : 1;
@@ -73,7 +73,7 @@ export class Hits implements Workload {
 
   run(process: Process): void {
     const store = rateLimitStore(process.cluster, { name: "hits", confirm: "leader" });
-    store.init({ windowMs: WINDOW_MS, limit: this.#old.has(process) ? undefined : LIMIT });
+    store.init({ windowMs: WINDOW_MS, limit: this.#logging.has(process) ? undefined : LIMIT });
     this.stores.set(process, store);
   }
 

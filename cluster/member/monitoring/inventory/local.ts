@@ -31,8 +31,9 @@ const REQUIRED = {
   counts: { locks: 0, lockWaiters: 0, singletons: 0 },
   kinds: [],
   queues: [],
+  bullmqQueues: [],
 };
-const REQUIRED_MEMORY = { objectBytes: 0, taskBytes: 0 };
+const REQUIRED_MEMORY = { objectBytes: 0, taskBytes: 0, bullmqBytes: 0 };
 
 /** Serves {@link INVENTORY}. */
 export class LocalInventory {

@@ -15,7 +15,7 @@ import type { Queue } from "../core/queue.ts";
 import { JOB_STATES } from "../core/records.ts";
 import type { Moment } from "../core/transaction.ts";
 import { LockClock } from "./lock_clock.ts";
-import type { BullmqQueueStatus } from "../../../../dashboard/core/bullmq_status.ts";
+import type { BullmqQueueCounts } from "../../../../dashboard/core/bullmq_status.ts";
 import { memoryOf } from "./memory.ts";
 import type { Wait, Wakeup } from "./method.ts";
 import { Waiters } from "./waiters.ts";
@@ -59,7 +59,7 @@ export class BullmqLeader implements Hosted {
     this.procedure = this.#createProcedure();
   }
 
-  get queues(): BullmqQueueStatus[] {
+  get queues(): BullmqQueueCounts[] {
     const core = this.#core, now = this.#now();
     const workers = core.listeners.countWorkers(now.lockMs);
     return [...core.indexes.keys()].map((name) => {
@@ -67,7 +67,7 @@ export class BullmqLeader implements Hosted {
       const counts = Object.fromEntries(JOB_STATES.map((state) => [state, queue.list(state).size]));
       return {
         name,
-        counts: counts as BullmqQueueStatus["counts"],
+        counts: counts as BullmqQueueCounts["counts"],
         isPaused: queue.meta.paused !== undefined,
         workers: workers.get(name) ?? 0,
       };

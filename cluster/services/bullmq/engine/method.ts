@@ -5,7 +5,7 @@
  */
 import type { ComponentKey } from "../../../coordination/components.ts";
 import type { HostingService } from "../../../member/procedures/procedure_host.ts";
-import type { BullmqQueueStatus } from "../../../../dashboard/core/bullmq_status.ts";
+import type { BullmqQueueCounts } from "../../../../dashboard/core/bullmq_status.ts";
 import { jsonMethod, type Method } from "../../../../transport/rpc/method.ts";
 import type { QueueEvent } from "../core/event_stream.ts";
 
@@ -36,7 +36,7 @@ export type BullmqRequest = Batch | Wait;
 
 /** A member's side of BullMQ. */
 export interface BullmqService extends HostingService {
-  readonly queues: readonly BullmqQueueStatus[];
+  readonly queues: readonly BullmqQueueCounts[];
   /** Sends a request to a partition's leader. @param isRelayed Whether it comes from a client. */
   send(partition: number, request: BullmqRequest, isRelayed: boolean): Promise<string>;
   /** Serves a wait as the leader. `false`: this member is none. */

@@ -21,7 +21,7 @@ export const OBJECTS_SERVICE: ComponentKey<LiveObjects> = { name: "live objects"
 export interface LiveObjects {
   /** Calls an object for a client. */
   call(request: ObjectRequest, partition: number): Promise<ClientResponse>;
-  kinds(): Returned<readonly KindStatus[]>;
+  kinds(): Returned<readonly Omit<KindStatus, "stored" | "alarms" | "bytes">[]>;
   of(kind: string): Returned<readonly Pick<ObjectStatus, "key" | "events" | "sockets">[]>;
   /** Drops the timers of an undeclared kind. */
   forgetAlarms(kind: string): Returned<void>;
