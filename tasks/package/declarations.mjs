@@ -1,4 +1,4 @@
-// deno-lint-ignore-file explicit-module-boundary-types -- Node 22 reads no TypeScript; the types are in the comments.
+// deno-lint-ignore-file explicit-module-boundary-types -- Node reads no TypeScript below node_modules; the types are in the comments.
 /**
  * Generates type declarations file by file. Public symbols have explicit types, so no type checker
  * is needed.

@@ -1,4 +1,4 @@
-// deno-lint-ignore-file explicit-module-boundary-types -- Node 22 reads no TypeScript; the types are in the comments.
+// deno-lint-ignore-file explicit-module-boundary-types -- Node reads no TypeScript below node_modules; the types are in the comments.
 /**
  * Limits on the code that each export loads. The chunks are planned within them, and the build is
  * checked against them.

@@ -1,4 +1,4 @@
-// deno-lint-ignore-file explicit-module-boundary-types -- Node 22 reads no TypeScript.
+// deno-lint-ignore-file explicit-module-boundary-types -- Node reads no TypeScript below node_modules.
 /**
  * The manual as every form of the package ships it. This module uses no dependency.
  *

@@ -1,4 +1,4 @@
-// deno-lint-ignore-file explicit-module-boundary-types -- Node 22 reads no TypeScript; the types are in the comments.
+// deno-lint-ignore-file explicit-module-boundary-types -- Node reads no TypeScript below node_modules; the types are in the comments.
 /**
  * Takes the transitive reduction of the imports between ES chunks: if A imports B and C, and B
  * imports C, then A gets C's names from B, which re-exports them. Node resolves a path for each
