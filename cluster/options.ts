@@ -91,7 +91,7 @@ export interface ClusterOptions extends MemberOptions {
    */
   readonly jobConcurrency?: number;
   /**
-   * The highest protocol version that this member announces, from 9. The cluster stays at or
+   * The highest protocol version that this member announces, which must be at least 9. The cluster stays at or
    * below that level, so that an upgrade can be rolled back. A cluster that is already at a higher
    * level refuses the member with `otherSettings`.
    *

@@ -2,7 +2,7 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { describe, it } from "node:test";
 import { assert, assertEquals } from "@std/assert";
-import { MAX_PROTOCOL } from "../cluster/coordination/core/levels.ts";
+import { MAX_PROTOCOL, MIN_PROTOCOL } from "../cluster/coordination/core/levels.ts";
 import { timingOf } from "../cluster/coordination/core/timing.ts";
 import { codeBlocks, manualPages, root } from "./_harness_manual.ts";
 import { needs } from "./_needs.ts";
@@ -87,9 +87,13 @@ describe("the manual's pages", needs("read"), () => {
 
   it("give the latest protocol as the default of maxProtocol, as does its doc comment", () => {
     const [, listed] = /^\| `maxProtocol` +\| (\d+)/m.exec(text("docs/reference/options.md"));
-    const [, highest, byDefault] = /announces: 1 to (\d+)\.[^@]*@default {(\d+)}/
+    const [, lowest, byDefault] = /announces, which must be at least (\d+)\.[^@]*@default {(\d+)}/
       .exec(text("cluster/options.ts"));
-    assertEquals([listed, highest, byDefault].map(Number), Array(3).fill(MAX_PROTOCOL));
+    assertEquals([listed, byDefault, lowest].map(Number), [
+      MAX_PROTOCOL,
+      MAX_PROTOCOL,
+      MIN_PROTOCOL,
+    ]);
   });
 
   it("give each wait the time that its constant or interval has", () => {

@@ -28,10 +28,8 @@ async function fetchBundler() {
   }
 }
 
-const [major, minor] = process.versions.node.split(".").map(Number);
-if (major < 20 || (major === 20 && minor < 19) || (major === 22 && minor < 12)) {
-  // On these versions npm omits the bundler's binary, and the bundler's error does not explain
-  // that.
+if (parseInt(process.versions.node) < 26) {
+  // The bundler's own error would not name the cause.
   console.error(
     `Cannot build as Node must be 26 or newer: current value is ${process.versions.node}`,
   );
