@@ -49,6 +49,20 @@ describe("a state of an earlier level", () => {
     );
   });
 
+  it("is replaced if one member's disk is restored from before the migration", async () => {
+    const machines = await killedAtLevel8("abc", write);
+    const restore = machines.diskOf("c").snapshot();
+    for (const names of ["ab", "c"]) {
+      for (const name of names) machines.start(name);
+      await assertMigrated(machines, names);
+    }
+    machines.kill("c");
+    restore();
+    const { cluster } = machines.start("c");
+    await machines.within(20_000, () => cluster.health.ready);
+    await assertMigrated(machines, "abc");
+  });
+
   it("is migrated by recover()", async () => {
     const machines = await killedAtLevel8("abc", write);
     const { cluster } = machines.start("a", { minReplicas: 1 });

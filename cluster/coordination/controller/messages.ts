@@ -4,6 +4,7 @@
  * @module
  */
 import type { Command, Outcome } from "../core/commands.ts";
+import { isLevelTooLow } from "../core/levels.ts";
 import type { Hello } from "../core/bootstrap/hello.ts";
 import type { Verdict } from "../core/controller_term.ts";
 import type { Proof } from "../core/deletion.ts";
@@ -132,3 +133,8 @@ export type ControllerResponse =
 
 /** All responses between members of `raft()`. */
 export type PeerResponse = { readonly type: "hello"; readonly hello: Hello } | ControllerResponse;
+
+/** Whether a controller refuses a member until it has raised the level. Every cluster of 0.9.0 begins at level 1. */
+export function isEarly(response: ControllerResponse | undefined): boolean {
+  return response?.type === "refused" && isLevelTooLow(response.detail);
+}

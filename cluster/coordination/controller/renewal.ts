@@ -12,7 +12,7 @@ import type { RaftControllerClient } from "../raft/controller_client.ts";
 import type { Damage } from "../storage/damage.ts";
 import type { StrategyOptions } from "../strategy.ts";
 import type { MemberName } from "./member_name.ts";
-import type { ControllerResponse, JoinRequest } from "./messages.ts";
+import { type ControllerResponse, isEarly, type JoinRequest } from "./messages.ts";
 import type { OldPeers } from "./old_peers.ts";
 
 /** A member's identity and the cluster that it belongs to. */
@@ -120,16 +120,15 @@ export class SessionRenewal {
     };
   }
 
-  /** Whether the member has a state, and that is below the level at which it may have a session. */
+  /** Whether the member has a state, and that is below the level from which it serves. */
   get awaitsMigration(): boolean {
     const { state } = this.#options.identity;
     return state.cluster !== "" && needsMigration(state);
   }
 
-  /** Whether the member may send requests to the controller. */
+  /** Whether the member may send requests to the controller, which must not be of an old release. */
   mayAsk(): boolean {
-    const { identity: { state, name }, oldPeers } = this.#options;
-    return !this.awaitsMigration || (oldPeers.areRuledOut() && isAwaited(state, name.value));
+    return !this.awaitsMigration || this.#options.oldPeers.areRuledOut();
   }
 
   /** Discards the session after a change of cluster. */
@@ -194,7 +193,7 @@ export class SessionRenewal {
       ...(isStale && { staleVersion: version }),
     });
     if (group !== identity.group || this.#abandoned || response === undefined) return;
-    if (this.awaitsMigration || mayRenew?.() === false) return;
+    if (isEarly(response) || mayRenew?.() === false) return;
     if (response.type !== "notController") {
       this.lastContactMs = Math.max(this.lastContactMs, sentMs);
       // Only a response shows that the fault is not an outage of the controller.

@@ -10,13 +10,12 @@ import { StoppedError } from "../../../kit/stopped_error.ts";
 import { Pauses } from "../../../kit/scheduling/clock_waits.ts";
 import type { Command, Ordered, Outcome } from "../core/commands.ts";
 import { ADVERTISE_REMEDY } from "../core/health/address_checks.ts";
-import { isLevelTooLow } from "../core/levels.ts";
 import { subjectsOf } from "../core/reducer/order.ts";
 import { hasSessionEnded } from "../core/state.ts";
 import { CALL_TIMEOUT_MS } from "../core/timing.ts";
 import { ClusterError } from "../errors.ts";
 import { DamageRepair } from "./damage_repair.ts";
-import type { ControllerResponse } from "./messages.ts";
+import { isEarly } from "./messages.ts";
 import { type SessionOptions, SessionRenewal } from "./renewal.ts";
 
 const WARN_INTERVAL_MS = 30_000;
@@ -48,9 +47,9 @@ export class MemberSession {
     const mayRenew = () => !repair.isPending && options.mayRenew?.() !== false;
     this.renewal = new SessionRenewal({ ...options, mayRenew }, (response, cluster) => {
       if (response.type === "gone") void this.transition(() => options.identity.forget(cluster));
-      if (response.type === "refused" && !isEarly(response)) this.refuse(this.#refused(response));
+      if (response.type === "refused") this.refuse(this.#refused(response));
       if (response.type === "wait") options.waits?.();
-      if (response.type !== "session") return;
+      if (response.type !== "session" || this.renewal.awaitsMigration) return;
       if (response.number !== this.renewal.forfeited) this.#started.resolve();
       else this.reportExit(response.number).catch(options.fail);
     });
@@ -232,11 +231,6 @@ export class MemberSession {
     }
     return new ClusterError(reason, message);
   }
-}
-
-/** Every cluster of 0.9.0 begins at level 1, so such a refusal may last only a moment. */
-function isEarly(response: ControllerResponse | undefined): boolean {
-  return response?.type === "refused" && isLevelTooLow(response.detail);
 }
 
 function isUserCommand(command: Command): boolean {

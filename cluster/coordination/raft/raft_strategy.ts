@@ -10,7 +10,6 @@ import { JsonRpc } from "../../../transport/rpc/json/json_rpc.ts";
 import { MESSAGES } from "../codec.ts";
 import { type ClusterSummary, type Hello, NO_POSITION } from "../core/bootstrap/hello.ts";
 import { type VoteOutlook, voteOutlook } from "../core/bootstrap/kept_votes.ts";
-import { votersOf } from "../core/bootstrap/evidence.ts";
 import { isOldPeer, needsMigration } from "../core/migration.ts";
 import { type MemberId, nameOf } from "../core/state.ts";
 import type { Candidate } from "../seeds/candidates.ts";
@@ -30,6 +29,7 @@ import { OldPeers, UPGRADE_REMEDY } from "../controller/old_peers.ts";
 import { MemberSession } from "../controller/session.ts";
 import type { MemberStorage } from "../storage/member_storage.ts";
 import { GenerationGuard } from "./generation_guard.ts";
+import { helloSurvey } from "./hello_survey.ts";
 import { HistoryGuard } from "./history_guard.ts";
 import { PeerRequests } from "./peer_requests.ts";
 import { TurnClock } from "../../../kit/scheduling/turn_clock.ts";
@@ -103,20 +103,7 @@ export class RaftStrategy extends SessionStrategy implements Strategy {
     const oldPeers = this.#oldPeers = new OldPeers({
       ...options,
       state: () => this.#identity.state,
-      addrs: () => [
-        ...this.contacts,
-        ...this.remembered!.members.map(({ addr }) => addr),
-        ...this.#bootstrapDriver.answering.flatMap(({ cluster }) =>
-          votersOf(cluster).map(([, addr]) => addr)
-        ),
-      ],
-      ask: async (addr) => {
-        await this.#loaded.promise;
-        const hello = await this.#bootstrapDriver.requestHello(addr);
-        return hello?.clusterName === options.clusterName && isOldPeer(hello)
-          ? hello.name
-          : undefined;
-      },
+      ...helloSurvey(this, () => this.#bootstrapDriver, this.#loaded.promise, options.clusterName),
       refuse: (error) => this.sessions.refuse(error),
     });
     this.#identity = new RaftIdentity({
