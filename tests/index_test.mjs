@@ -29,6 +29,7 @@ import "../cluster/client/data/waits_test.ts";
 import "../cluster/cluster_test.ts";
 import "../cluster/coordination/codec_test.ts";
 import "../cluster/coordination/controller/controller_test.ts";
+import "../cluster/coordination/controller/old_peers_test.ts";
 import "../cluster/coordination/controller/renewal_test.ts";
 import "../cluster/coordination/controller/replica_recovery_test.ts";
 import "../cluster/coordination/coordination_test.ts";
