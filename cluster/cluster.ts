@@ -289,7 +289,7 @@ export class Cluster extends TypedEventTarget<ClusterEventMap> implements AsyncD
    * Streams a backup of stores, settings, objects, jobs and queues while the cluster runs. It has everything that was
    * acknowledged before the call, and each partition as it was at one moment. Not with `gossip()`.
    *
-   * @throws {ClusterError} The stream fails with `noLeader`, `noMajority`, `diskFailed` or `restoring`.
+   * @throws {ClusterError} `noMajority` while the member is starting. The stream fails with `noLeader`, `noMajority`, `diskFailed` or `restoring`.
    *
    * @example Usage
    * ```ts
@@ -320,7 +320,7 @@ export class Cluster extends TypedEventTarget<ClusterEventMap> implements AsyncD
    * or objects. Meanwhile their calls fail with `restoring`, and jobs and locks wait. A failed restore deletes what
    * it has loaded. Entries of stores with `evict` do not count as data, and are deleted. The stream may be gzipped.
    *
-   * @throws {ClusterError} `notEmpty`, `badBackup`, `full`, `diskFailed`, `restoring`, `noLeader`.
+   * @throws {ClusterError} `notEmpty`, `badBackup`, `full`, `diskFailed`, `restoring`, `noLeader`; `noMajority` while the member is starting.
    */
   async restore(stream: ReadableStream<Uint8Array>, options: BackupOptions = {}): Promise<void> {
     this.#assertConsensus("restore");

@@ -97,7 +97,7 @@ export class ShareHolder {
   check(): void {
     const { engine } = this.#options;
     this.#isOutdated = true;
-    if (this.#isChecking || this.#isClosed) return;
+    if (this.#isChecking || this.#isClosed || engine.state.partitions.length === 0) return;
     this.#cancelRetry?.();
     this.#members = engine.state.members;
     this.#isOutdated = false;

@@ -43,6 +43,7 @@ import type { MemberRpc } from "../../transport/rpc/member_rpc.ts";
 import { hasApplicationData, type ResolvedOptions } from "./resolved_options.ts";
 import type { Strategy, StrategyOptions } from "../coordination/strategy.ts";
 import { Views } from "../coordination/view.ts";
+import { permits } from "../coordination/core/levels.ts";
 import type { Endpoint } from "../coordination/engine.ts";
 import type { ApplicationThread } from "../coordination/member_context.ts";
 import type { MemberEngine } from "./runtime_context.ts";
@@ -263,6 +264,10 @@ export class MemberRuntime implements DataContext, MemberEngine {
   }
 
   async propose(command: Command, signal?: AbortSignal): Promise<Outcome> {
+    // The callers of these commands read the state afterwards, which a starting member lacks.
+    if (!permits(this.state, command)) {
+      await this.until((state) => permits(state, command), "change the cluster", signal);
+    }
     let outcome: Outcome;
     try {
       outcome = await this.strategy.propose(command, signal);

@@ -46,12 +46,16 @@ export class Backups implements BackupCommands {
     if (backendOf(this.#context.coordination)!.hasConsensus === false) {
       throw new ClusterError("noAgreement", "Cannot back up or restore as gossip() has no stores");
     }
-    if (this.#context.state.partitions.length === 0) {
-      throw new ClusterError(
-        "noMajority",
-        "Cannot back up or restore as this member is still starting: try again once it is ready, or give another member with --url",
-      );
-    }
+    this.#assertJoined();
+  }
+
+  /** Without a state, the cluster would look empty. */
+  #assertJoined(): void {
+    if (this.#context.state.partitions.length > 0) return;
+    throw new ClusterError(
+      "noMajority",
+      "Cannot back up or restore as this member is still starting: try again once it is ready, or use another member",
+    );
   }
 
   backup(options: BackupOptions): ReadableStream<Uint8Array> {
@@ -63,10 +67,12 @@ export class Backups implements BackupCommands {
   }
 
   chunks(options: BackupOptions): AsyncGenerator<Uint8Array> {
+    this.#assertJoined();
     return backUp(this.#context, this.#leaders, options);
   }
 
   load(read: () => Promise<Uint8Array | undefined>, options: BackupOptions): Promise<void> {
+    this.#assertJoined();
     return new Restore(this.#context, this.#leaders).run(
       () => abortable(read(), this.#closed.signal),
       options,

@@ -38,6 +38,7 @@ export function memberHealth(runtime: HealthSources, isCurrent: boolean): Cluste
     waiting: runtime.strategy.waiting,
     comparisonProblem: runtime.data.comparisonProblem,
     dataProblems: [
+      ...runtime.strategy.problems ?? [],
       ...[runtime.addressMonitor?.problem ?? []].flat(),
       ...spaceProblem === undefined ? [] : [spaceProblem],
       ...runtime.data.healthReasons,

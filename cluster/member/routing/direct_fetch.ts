@@ -6,6 +6,7 @@
 import type { Agent, ClientRequest, IncomingMessage } from "node:http";
 import type { ClientTlsOptions } from "../../../transport/http2/options.ts";
 import { expecting } from "../../../transport/tls/server_identity.ts";
+import { currentCredentials } from "../../../transport/tls/current_credentials.ts";
 
 const CONNECT_TIMEOUT_MS = 10_000;
 /** Of a pooled connection. Below the 5 s after which Node's servers close theirs. */
@@ -90,7 +91,7 @@ async function framed({ headers: given = {}, body = null }: RequestInit): Promis
 }
 
 function tlsOptionsOf(url: string, tls: ClientTlsOptions): object {
-  const { ca, cert, key } = tls.certificates?.() ?? tls;
+  const { ca, cert, key } = currentCredentials(tls)!;
   const { hostname } = new URL(url);
   // The default is the `Host` header, which names the site and not the member. SNI allows no IP address.
   const identity = tls.serverName === undefined

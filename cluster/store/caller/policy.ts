@@ -5,7 +5,7 @@ import {
   OLDEST_DECLARATION,
 } from "../../coordination/core/reducer/policies.ts";
 import { configured } from "../../coordination/core/reducer/stores.ts";
-import { policyNamed } from "../../coordination/core/state.ts";
+import { NO_STATE, policyNamed } from "../../coordination/core/state.ts";
 import { ClusterError } from "../../coordination/errors.ts";
 import { detached } from "../../../kit/context.ts";
 import { pause } from "../../../kit/scheduling/clock_waits.ts";
@@ -74,6 +74,7 @@ export async function commitPolicy(
   const commits = context.components.get(STORE_COMMITS, () => new Map());
   const commit = async (previous: Promise<unknown> | undefined) => {
     await previous?.catch(() => {});
+    await context.until((state) => state !== NO_STATE, "configure a store");
     const version = await propose(context, command, order === undefined || isFirst === true);
     if (version === undefined) return ignore(context);
     return committedVersion(context.state, policyNamed(context.state, "stores", name), {

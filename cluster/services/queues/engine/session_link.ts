@@ -21,7 +21,8 @@ export function sessionLink(context: StoreContext): LeaderLink {
     // A claim that was given up cannot run late: the member's next request makes leaders reject it.
     lateClaimMs: 0,
     get canClaim() {
-      return context.state.restore === undefined && local.holdsLease &&
+      const { partitions, restore } = context.state;
+      return partitions.length > 0 && restore === undefined && local.holdsLease &&
         !application?.blockedMs;
     },
     get leaders() {
