@@ -9,6 +9,7 @@
  * @module
  */
 import { httpVersionMajor } from "../http2/http_version.ts";
+import { type DenoSockets, respondToUpgrade } from "../websocket/deno.ts";
 import { GOING_AWAY } from "../websocket/handshake.ts";
 import { abortRequest, socketOf, staticBodyOf, streamed } from "./deno_internals.ts";
 import type { BindOptions, MemberPort, Relay, RuntimeServer } from "./listen_types.ts";
@@ -41,7 +42,7 @@ interface DenoInfo {
 }
 
 /** The required subset of the global `Deno`. */
-export interface DenoServe {
+export interface DenoServe extends DenoSockets {
   readonly permissions: { querySync(permission: object): { readonly state: string } };
   serve(
     options: Record<string, unknown>,
@@ -110,7 +111,9 @@ export function listenDeno(
     return response;
   };
   const handle = (request: Request, info: DenoInfo): Response | Promise<Response> => {
-    const response = options.fetch(request, info);
+    const response = request.method === "GET" && request.headers.has("upgrade")
+      ? respondToUpgrade(runtime, request, () => options.fetch(request, info))
+      : options.fetch(request, info);
     if (!("then" in response)) return outgoing(request, response);
     return new Promise((respond) => {
       responders.set(request, respond);

@@ -7,13 +7,10 @@
  */
 import { loadModule } from "../../kit/load_module.ts";
 import type { DenoServe } from "./deno_server.ts";
+import { logFailure } from "./guard.ts";
 
 /** The runtime's own `Response`. */
 export type NativeResponse = typeof Response;
-
-interface DenoUpgrades extends DenoServe {
-  upgradeWebSocket(request: Request): { readonly response: Response };
-}
 
 let found: NativeResponse | undefined;
 
@@ -33,16 +30,16 @@ function isBuiltIn(candidate: NativeResponse): boolean {
 
 /** A response that the runtime itself has made. */
 function sample(): Promise<Response> {
-  const { Deno, Bun } = globalThis as { Deno?: DenoUpgrades; Bun?: { fetch: typeof fetch } };
+  const { Deno, Bun } = globalThis as { Deno?: DenoServe; Bun?: { fetch: typeof fetch } };
   return Deno === undefined ? Bun!.fetch("data:,") : upgradeResponse(Deno);
 }
 
 /** Apart from `fetch`, which is replaced too, only an upgrade makes Deno create a response. */
-async function upgradeResponse(runtime: DenoUpgrades): Promise<Response> {
+async function upgradeResponse(runtime: DenoServe): Promise<Response> {
   const { connect } = await loadModule("node:net", () => import("node:net"));
   const { promise, resolve, reject } = Promise.withResolvers<Response>();
   const server = runtime.serve({ hostname: "127.0.0.1", port: 0, onListen() {} }, (request) => {
-    const { response } = runtime.upgradeWebSocket(request);
+    const { response } = runtime.upgradeWebSocket(request, { protocol: undefined, idleTimeout: 0 });
     resolve(response);
     return response;
   });
@@ -70,7 +67,13 @@ export function toNative(Native: NativeResponse, response: Response): Response {
   if (wrapped !== undefined) return toNative(Native, wrapped);
   if (hasNativeState(Native, response)) return response; // a subclass
   const { body, status, headers } = response;
-  return new Native(body, { status, statusText, headers: [...headers] });
+  try {
+    return new Native(body, { status, statusText, headers: [...headers] });
+  } catch (error) {
+    // undici does not notice that the runtime has read a body.
+    logFailure("a request handler has returned a Response that was already sent", error);
+    return new Native(null, { status: 500 });
+  }
 }
 
 /** `instanceof` also accepts a class that only borrows the prototype. */

@@ -3,8 +3,8 @@
  *
  * @module
  */
-import { processWide } from "../../kit/process_wide.ts";
 import type { Handler as RequestHandler } from "../server/guard.ts";
+import { acceptDeferred, respondDeferring } from "./deferred.ts";
 import type { BunServer, SocketListener } from "./env.ts";
 import { handshakeHeaders } from "./handshake.ts";
 import { Heartbeat } from "./heartbeat.ts";
@@ -23,29 +23,18 @@ interface BunSocket {
 
 type Handler = (socket: BunSocket, ...rest: unknown[]) => unknown;
 
-/** Requests whose upgrade waits for the handler's response, with the listener that accepted each. */
-const deferred = processWide(
-  "deferred-upgrades",
-  () => new WeakMap<Request, { listener?: SocketListener }>(),
-);
-
 /**
- * Defers the upgrade until the handler responds, to include its headers. Bun sends the 101 as soon
- * as `upgrade()` is called.
+ * Defers the upgrade until the handler responds.
  *
  * @param hasHandlers Whether the application has handlers for the sockets that it upgrades itself.
  */
 export function deferringUpgrades(handler: RequestHandler, hasHandlers: boolean): RequestHandler {
-  const respond = async (request: Request, server: BunServer) => {
-    const accepted: { listener?: SocketListener } = {};
-    deferred.set(request, accepted);
-    const response = await handler(request, hasHandlers ? server : refusingUpgrades(server));
-    const { listener } = accepted;
-    if (listener && !(response.ok && upgrade(server, request, listener, response))) {
-      listener.closed(1006, "");
-    }
-    return response;
-  };
+  const respond = (request: Request, server: BunServer): Promise<Response> =>
+    respondDeferring(
+      request,
+      () => handler(request, hasHandlers ? server : refusingUpgrades(server)),
+      (listener, response) => upgrade(server, request, listener, response) ? response : undefined,
+    );
   return (request, env) =>
     request.headers.has("upgrade") ? respond(request, env as BunServer) : handler(request, env);
 }
@@ -81,12 +70,9 @@ export function acceptOnBun(
   request: Request,
   listener: SocketListener,
 ): Response {
+  const accepted = acceptDeferred(request, listener);
+  if (accepted !== undefined) return accepted;
   const response = new Response(null);
-  const accepted = deferred.get(request);
-  if (accepted !== undefined) {
-    accepted.listener = listener;
-    return response;
-  }
   let cause: unknown;
   try {
     if (upgrade(server, request, listener, response)) return response;

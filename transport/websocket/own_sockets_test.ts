@@ -63,6 +63,17 @@ describe(
       assertEquals(await closed, 4000);
     });
 
+    it("of objects are refused, and the port stays open, if middleware fails after the accept", async () => {
+      const closed = Promise.withResolvers();
+      const { fetch } = new Hono().onError((_, c) => c.text("", 500))
+        .use("/ours", (_, next) => next().then(() => Promise.reject(new Error("no session"))))
+        .get("/ours", (c) => acceptorOf(c.req.raw, c.env)({ opened() {}, closed: closed.resolve }))
+        .get("/plain", (c) => c.text("plain"));
+      await using server = await listen({ fetch });
+      assertEquals([await echo(server, "/ours"), await closed.promise], ["refused", 1006]);
+      assertEquals(await (await globalThis.fetch(`http://${server.addr}/plain`)).text(), "plain");
+    });
+
     it("work over TLS", async () => {
       const tls = { cert: pem("node-old-cert"), key: pem("node-old-key") };
       await using server = await listen({ fetch: (await application(true)).fetch, tls });

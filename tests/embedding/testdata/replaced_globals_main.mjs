@@ -30,6 +30,7 @@ async function replaceIf(now) {
 
 await replaceIf("before the import");
 const { Hono } = await import("hono");
+const { cors } = await import("hono/cors");
 const { Cluster, listen } = await import("../../../mod.ts");
 const { createClient } = await import("../../../cluster/client/mod.ts");
 const { objects } = await import("../../../cluster/services/objects/mod.ts");
@@ -63,7 +64,7 @@ const app = new Hono()
   })
   .post("/echo", async (c) => c.text(`${c.req.header("content-type")} ${await c.req.text()}`))
   .get("/refuse", (c) => c.body(null, 503, { "x-cluster-epoch": "0" }))
-  .all("/room", (c) => rooms.get("a").fetch(c.req.raw, c.env));
+  .all("/room", cors(), (c) => rooms.get("a").fetch(c.req.raw, c.env));
 const plain = await listen({ fetch: app.fetch });
 const limited = await listen({ fetch: app.fetch, maxBodyBytes: 10, idleTimeoutMs: 30_000 });
 const cluster = await Cluster.join({
@@ -114,6 +115,11 @@ for (const server of [plain, limited, front]) {
   assertEquals(await seen(request(server, "/room")), "200 from the room");
   assertEquals(await seen(request(server, "/echo", chunked("short"))), "200 a/b short");
 }
+const constant = new Response("once");
+const reusing = await listen({ fetch: () => constant });
+assertEquals(await seen(request(reusing, "/")), "200 once");
+assertMatch(await seen(request(reusing, "/")), /^(500 |200 once)$/);
+await reusing.close();
 const tooLong = { method: "POST", body: "more than ten bytes" };
 assertEquals(await seen(request(limited, "/echo", tooLong)), "413 ");
 
