@@ -30,6 +30,7 @@ import {
 import { PREFACE } from "./sniff.ts";
 import { SocketConn } from "./socket_conn.ts";
 import { inheritRouteGuard } from "../secure/route_guard.ts";
+import { currentCredentials } from "../tls/current_credentials.ts";
 
 const HANDSHAKE_TIMEOUT_MS = 3_000;
 /**
@@ -123,7 +124,7 @@ export class DirectStreams {
 
   async #dial(to: string, scope: DialScope): Promise<Conn> {
     const { signal, release } = scope;
-    const socket = (await connectorFor(this.#tls))(to, this.#tls?.certificates?.() ?? this.#tls);
+    const socket = (await connectorFor(this.#tls))(to, currentCredentials(this.#tls));
     if (this.#keepAlive !== undefined) socket.on("close", this.#keepAlive.add(socket));
     const conn = new SocketConn(socket, to);
     signal.addEventListener("abort", () => conn.abort());

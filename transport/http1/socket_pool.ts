@@ -14,6 +14,7 @@ import { CONTENT_TYPE } from "../http2/protocol.ts";
 import type { LivenessMonitor } from "../liveness/monitor.ts";
 import { UnreachableError } from "../transport.ts";
 import { type ResponseHandlers, ResponseParser } from "./response_parser.ts";
+import { currentCredentials } from "../tls/current_credentials.ts";
 
 /** Below Node's 5 s keep-alive timeout, so that a request cannot race with the server's close. */
 const MAX_IDLE_MS = 3_500;
@@ -151,7 +152,7 @@ export class SocketPool {
 
   #take(to: string, owner: string | undefined): Pooled {
     if (this.#isClosed) throw new UnreachableError(to, "The transport is closed");
-    const credentials = this.#options.tls?.certificates?.() ?? this.#options.tls;
+    const credentials = currentCredentials(this.#options.tls);
     const idle = this.#idle.get(to) ?? [];
     for (let pooled; (pooled = takeLast(idle, owner) ?? takeLast(idle, undefined)) !== undefined;) {
       if (isFresh(pooled) && sameCredentials(pooled.credentials, credentials)) return pooled;

@@ -12,6 +12,7 @@ import { loadClient } from "./client_for.ts";
 import { sameCredentials } from "../tls/credentials.ts";
 import type { ResolvedHttp2Options, TlsCredentials } from "./options.ts";
 import { Session } from "./session.ts";
+import { currentCredentials } from "../tls/current_credentials.ts";
 
 /** Options of {@link SessionPool.acquire}. */
 export interface AcquireOptions {
@@ -111,7 +112,7 @@ export class SessionPool {
   }
 
   #credentials(): TlsCredentials | undefined {
-    return this.#options.tls?.certificates?.() ?? this.#options.tls;
+    return currentCredentials(this.#options.tls);
   }
 
   async #connect(

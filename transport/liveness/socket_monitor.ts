@@ -8,6 +8,7 @@ import { PING_PATH } from "../http2/protocol.ts";
 import type { CheckResult } from "./core/stall_detector.ts";
 import { LivenessMonitor } from "./monitor.ts";
 import { loadModule } from "../../kit/load_module.ts";
+import { currentCredentials } from "../tls/current_credentials.ts";
 
 /** Just over TCP's first retransmission, so that a SYN leaves at least once a second. */
 const UNREACHABLE_AFTER_MS = 1_750;
@@ -32,7 +33,7 @@ export function socketMonitor(tls: ClientTlsOptions | undefined): LivenessMonito
       const connect = await (await loadModule("transport/conn/connector", () =>
         import("../conn/connector.ts"))).connectorFor(tls);
       signal.throwIfAborted();
-      return await checks.run(connect(peer, tls?.certificates?.() ?? tls), peer, signal);
+      return await checks.run(connect(peer, currentCredentials(tls)), peer, signal);
     } catch {
       return "unreachable";
     }

@@ -99,6 +99,16 @@ describe("certificateFiles()", needs("read", "write", "env", "net"), () => {
     assertEquals(failures, []);
   });
 
+  it("connects with such files when the program has read them itself", async () => {
+    const [ca, cert, key] = ["ca-old-cert", "node-old-cert", "node-old-key"]
+      .map((name) => `\ufeff${text(`${name}.pem`)}`);
+    await using peer = http2({ tls: { ca, cert, key } });
+    peer.serve({ packet() {}, connection: (conn) => void conn.close() });
+    const tls = { ca, cert, key, requestClientCert: true };
+    await using listener = await listen({ fetch: peer.fetch, tls });
+    (await peer.dial(listener.addr)).abort();
+  });
+
   it("refuses a file in UTF-16 by its name, at the start and in a renewal", () => {
     const certificates = certificateFiles(files());
     const first = certificates();

@@ -9,6 +9,7 @@ import { nodeCrypto } from "../../kit/node_crypto.ts";
 import { reportHandshake } from "../server/guard.ts";
 import type { ServerTlsOptions } from "../server/listen_types.ts";
 import type { ClientTlsOptions, TlsCredentials } from "../http2/options.ts";
+import { withoutMarks } from "./current_credentials.ts";
 
 type Kinds<Options> = { readonly [Option in keyof Required<Options>]: string };
 
@@ -131,7 +132,7 @@ function checkKinds(tls: object, kinds: Readonly<Record<string, string>>): void 
 }
 
 function loadCredentials(tls: ClientTlsOptions | ServerTlsOptions): TlsCredentials {
-  if (tls.certificates === undefined) return tls;
+  if (tls.certificates === undefined) return withoutMarks(tls);
   let given: unknown;
   try {
     given = tls.certificates();
@@ -145,7 +146,7 @@ function loadCredentials(tls: ClientTlsOptions | ServerTlsOptions): TlsCredentia
       "'tls.certificates()' must return an object synchronously, since it is called on every use",
     );
   }
-  return given;
+  return withoutMarks(given);
 }
 
 function check(where: string, { ca, cert, key }: TlsCredentials): void {

@@ -8,6 +8,7 @@ import { request as plain } from "node:http";
 import { request as secure } from "node:https";
 import type { ClientTlsOptions } from "../../../../transport/http2.ts";
 import { expecting } from "../../../../transport/tls/server_identity.ts";
+import { currentCredentials } from "../../../../transport/tls/current_credentials.ts";
 
 /** Options of {@link post}. */
 export interface PostOptions {
@@ -32,7 +33,7 @@ export function post(url: string, options: PostOptions): Promise<number> {
   const { body, token, tls, timeoutMs, endless, line, signal } = options;
   return new Promise((resolve, reject) => {
     signal.throwIfAborted();
-    const { ca, cert, key } = tls?.certificates?.() ?? tls ?? {};
+    const { ca, cert, key } = currentCredentials(tls) ?? {};
     const request = (url.startsWith("https:") ? secure : plain)(url, {
       method: "POST",
       agent: false, // Deno cannot give up a request on a connection that was used before
