@@ -103,7 +103,12 @@ export function createRuntime(
     },
   });
   const hasAppData = hasApplicationData(rest);
-  const streams = memberTransport((simulatedHost?.transport ?? transport)!, options(), clock);
+  const streams = memberTransport(
+    (simulatedHost?.transport ?? transport)!,
+    options(),
+    clock,
+    (from) => runtime.strategy.dialledByOldPeer?.(from),
+  );
   const establishedMs = clock.now() + rest.probationMs;
   const runtime: MemberRuntime = new MemberRuntime({
     options: options(),

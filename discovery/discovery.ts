@@ -10,6 +10,8 @@ export interface DiscoveryFailure {
   readonly source: string;
   /** The cause. */
   readonly error: unknown;
+  /** The source has answered with something invalid, so that waiting does not help. A `Cluster` then does not bootstrap. */
+  readonly isInvalid?: true;
 }
 
 /** Options of {@link Discovery.discover}. */

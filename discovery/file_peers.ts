@@ -76,23 +76,30 @@ export function filePeers(options: FilePeersOptions): Discovery {
       const { signal, onFailure } = given;
       signal?.throwIfAborted();
       const bytes = () => readFile(path, signal === undefined ? {} : { signal });
-      const entries = await reported(
-        source,
-        given,
-        async () => addressEntries(decodeText(await bytes(), String(path))),
-      );
+      const content = await reported(source, given, bytes);
       const addresses: string[] = [];
       const errors: unknown[] = [];
-      for (const { text, line } of entries) {
+      const skipIfInvalid = (read: () => void): void => {
         try {
-          const subject = `line ${line} of ${path}`;
-          readAddress(text, { action: "read a peer", subject, hasDefaultPort: port !== undefined });
-          addresses.push(text);
+          read();
         } catch (error) {
           errors.push(error);
-          onFailure?.(Object.freeze({ source, error }));
+          onFailure?.(Object.freeze({ source, error, isInvalid: true }));
         }
-      }
+      };
+      skipIfInvalid(() => {
+        for (const { text, line } of addressEntries(decodeText(content, String(path)))) {
+          skipIfInvalid(() => {
+            const subject = `line ${line} of ${path}`;
+            readAddress(text, {
+              action: "read a peer",
+              subject,
+              hasDefaultPort: port !== undefined,
+            });
+            addresses.push(text);
+          });
+        }
+      });
       if (addresses.length === 0 && errors.length > 0) {
         throw allFailed(errors, `Cannot discover peers by ${source}`);
       }

@@ -54,6 +54,17 @@ describe("filePeers()", needs("read", "write", "env"), () => {
     assertEquals(failures.length, 1);
   });
 
+  it("tells invalid content from a file that is missing", async () => {
+    const kinds = [];
+    const onFailure = ({ isInvalid }) => kinds.push(isInvalid);
+    await filePeers({ path: `${path}.absent` }).discover({ onFailure }).catch(() => {});
+    for (const content of ["10.0.0.1:1\u00a0\n10.0.0.2:1", Uint8Array.of(0xff, 0xfe), '["a:1"']) {
+      await writeFile(path, content);
+      await filePeers({ path }).discover({ onFailure }).catch(() => {});
+    }
+    assertEquals(kinds, [undefined, true, true, true]);
+  });
+
   it("skips an invalid line, and reports its number", async () => {
     await writeFile(path, "10.0.0.1:1,\n10.0.0.2:99999\n10.0.0.3:1\n10.0.0.4\n");
     const reported: string[] = [];

@@ -21,6 +21,7 @@ import "../cluster/acceptance/hooks_test.ts";
 import "../cluster/acceptance/migration_test.ts";
 import "../cluster/acceptance/other_strategy_test.ts";
 import "../cluster/acceptance/overload_test.ts";
+import "../cluster/acceptance/starting_member_test.ts";
 import "../cluster/acceptance/superseded_test.ts";
 import "../cluster/client/data/link_test.ts";
 import "../cluster/client/data/pin_test.ts";

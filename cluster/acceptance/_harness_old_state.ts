@@ -7,10 +7,11 @@
  */
 import { assert } from "@std/assert";
 import { Buffer } from "node:buffer";
-import { addrOf, Machines } from "./_harness.ts";
+import type { Cluster } from "../cluster.ts";
+import { addrOf, Machines, type StartOptions } from "./_harness.ts";
 
 /** The options of a member that announces these protocol versions. */
-export function announcing(name, protocols) {
+export function announcing(name: string, protocols: readonly number[]): StartOptions {
   const profile = {
     addr: addrOf(name),
     weight: 1,
@@ -26,7 +27,10 @@ export function announcing(name, protocols) {
 }
 
 /** Members with disks that were all killed at level 8, after `use` had run on them. */
-export async function killedAtLevel8(names, use = () => {}) {
+export async function killedAtLevel8(
+  names: string,
+  use: (cluster: Cluster) => unknown = () => {},
+): Promise<Machines> {
   const machines = await Machines.with(names, { disk: true });
   await machines.time.during(Promise.resolve(use(machines.of(names[0]).cluster)));
   machines.kill(names);
@@ -41,7 +45,7 @@ export async function killedAtLevel8(names, use = () => {}) {
 }
 
 /** The commands in the log of a member that does not run. */
-export async function logOf(machines, name) {
+export async function logOf(machines: Machines, name: string): Promise<string> {
   return (await entriesOf(machines, name)).join("\n");
 }
 

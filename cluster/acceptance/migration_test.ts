@@ -5,6 +5,8 @@ import { levelOf, MAX_PROTOCOL } from "../coordination/core/levels.ts";
 import { engineInternalsOf } from "../member/internals.ts";
 import { ClusterError } from "../mod.ts";
 import { RaftNode } from "../../raft/mod.ts";
+import { newNonce, SECRET } from "../../transport/secure/handshake_stream.ts";
+import { SimProcess } from "../coordination/memory/process.ts";
 import { addrOf, Machines } from "./_harness.ts";
 import { announcing, killedAtLevel8, logOf } from "./_harness_old_state.ts";
 
@@ -143,6 +145,32 @@ describe("a member beside an old peer", () => {
     const machines = new Machines();
     startOld(machines, "c");
     await assertRefused(machines, machines.start("a", { seeds: [..."ac"].map(addrOf) }), "c");
+  });
+
+  it("bootstraps none as the only seed of that peer", async () => {
+    const machines = new Machines({ seeds: [addrOf("a")] });
+    startOld(machines, "c");
+    await machines.advance(1_000);
+    await assertRefused(machines, machines.start("a"), "c");
+  });
+
+  it("bootstraps none while a peer dials with the old handshake, and does once it has stopped", async () => {
+    const machines = new Machines({ seeds: [addrOf("a")], secret: "the secret of this test" });
+    const old = machines.network.transport(addrOf("c"), new SimProcess(machines.time));
+    const dialFor = async (ms) => {
+      for (const endMs = machines.time.nowMs + ms; machines.time.nowMs < endMs;) {
+        old.dial(addrOf("a")).then((conn) => conn.write(Uint8Array.of(SECRET, ...newNonce())))
+          .catch(() => {});
+        await machines.advance(500);
+      }
+    };
+    const { started } = machines.start("a");
+    await dialFor(6_000);
+    await assertRejects(() => machines.time.during(started), ClusterError, "dials from 10.0.0.3");
+    machines.kill("a");
+    const again = machines.start("a");
+    await dialFor(500);
+    await machines.time.during(again.started);
   });
 
   it("starts if that peer stops within a moment", async () => {

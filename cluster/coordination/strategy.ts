@@ -159,6 +159,10 @@ export interface Strategy {
   readonly controller: ControllerInfo | undefined;
   /** What this member waits for; one line each. */
   readonly waiting: readonly string[];
+  /** What degrades the cluster although this member serves; one line each. */
+  readonly problems?: readonly string[];
+  /** Called when a process has dialled with a handshake that is too old to tell its address. */
+  dialledByOldPeer?(from: string): void;
   /** The ways in which public roles can access the cluster in its external service; one line each. */
   readonly exposures?: readonly string[];
   /** Describes a loss of quorum, if its cause is not a missing majority of members. */

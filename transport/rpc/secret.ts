@@ -66,6 +66,8 @@ export interface SecuredOptions {
   readonly isClient?: boolean;
   /** Called with a log message for a refused peer; not for a handshake that is interrupted. */
   readonly refused: (from: string, message: string) => void;
+  /** Called for each peer that dials with the handshake of a release before 0.4.0. */
+  readonly onOldHandshake?: (from: string) => void;
   /** Receives the packets, which are not authenticated. @default {undefined} they are dropped */
   readonly onPacket?: (bytes: Uint8Array, from: string) => void;
 }
@@ -124,6 +126,7 @@ export function secured(transport: Transport, options: SecuredOptions): SecuredT
       outcome = await acceptHandshake(stream, settings);
       if (outcome.status !== ACCEPTED) {
         refused(conn.remoteAddr, refusalMessage(outcome.status));
+        if (outcome.status === OLD_HANDSHAKE) options.onOldHandshake?.(conn.remoteAddr);
         await conn.write(Uint8Array.of(outcome.status));
         // The peer ends the stream once it has the status. After close(), it could send on and on.
         // Its nonce may still be unread.

@@ -22,14 +22,19 @@ export interface OldPeersOptions extends Pick<StrategyOptions, "clock" | "fail" 
   readonly addrs: () => readonly string[];
   /** Resolves with the peer's name if it is old. It rejects if there is no response. */
   readonly ask: (addr: string) => Promise<string | undefined>;
+  /**
+   * How long old peers must be found before the start fails. One may be stopping, or be a stray
+   * process beside a cluster that this member is about to join.
+   */
+  readonly graceMs: number;
   /** Fails the start. */
   readonly refuse: (error: ClusterError) => void;
 }
 
 const ASK_TIMEOUT_MS = 2_000;
 const SURVEY_INTERVAL_MS = 500;
-/** An old peer may be stopping, or be a stray one beside a cluster that this member is about to join. */
-const GRACE_MS = 3_000;
+/** An old member dials a seed that has no cluster several times within this time. */
+const DIALLER_TTL_MS = 2_000;
 const MAX_SUSPECTS = 64;
 
 /** The remedy for old peers. A rolling upgrade keeps the data of a cluster that is only in memory. */
@@ -40,6 +45,9 @@ export const UPGRADE_REMEDY =
 export class OldPeers {
   readonly #options: OldPeersOptions;
   readonly #suspects = new Set<string>();
+  /** The addresses that the last survey has asked. */
+  #asked: ReadonlySet<string> = new Set();
+  #dialler: { readonly from: string; readonly atMs: number } | undefined;
   /** The old peers of the last survey. */
   #found: readonly string[] | undefined;
   /** Since when every survey has found some. */
@@ -76,6 +84,25 @@ export class OldPeers {
     return this.#found?.length === 0;
   }
 
+  /** Whether a member without a state may bootstrap. Old members that it does not know may have it as their seed. */
+  permitBootstrap(): boolean {
+    if (!needsMigration(this.#options.state())) return true;
+    const unasked = this.#suspects.difference(this.#asked);
+    const hasSigns = this.#suspects.size > 0 || this.#dialler !== undefined;
+    return !hasSigns || (this.areRuledOut() && unasked.size === 0 && this.#diallers.length === 0);
+  }
+
+  /** Takes an old peer that cannot be asked, as its address is unknown. */
+  dialledBy(from: string): void {
+    this.#dialler = { from, atMs: this.#options.clock.now() };
+    this.suspect();
+  }
+
+  get #diallers(): readonly string[] {
+    const { from = "", atMs = -Infinity } = this.#dialler ?? {};
+    return this.#options.clock.now() - atMs < DIALLER_TTL_MS ? [`one that dials from ${from}`] : [];
+  }
+
   /** Takes a sign that there are old peers, perhaps at an address that the member would not ask. */
   suspect(addr?: string): void {
     if (!needsMigration(this.#options.state())) return;
@@ -102,26 +129,27 @@ export class OldPeers {
   }
 
   async #survey(): Promise<void> {
-    const { clock, state, addrs, profile, ask, refuse } = this.#options;
+    const { clock, state, addrs, profile, ask, graceMs, refuse } = this.#options;
     const all = new Set([
       ...state().members.map(({ addr }) => addr),
       ...addrs(),
       ...this.#suspects,
     ]);
-    all.delete(profile().addr);
     const answers = await Promise.all(
-      [...all].map((addr) =>
+      [...all].filter((addr) => addr !== profile().addr).map((addr) =>
         within(clock, ASK_TIMEOUT_MS, ask(addr)).then(
           (name) => name === undefined ? [] : [name === addr ? addr : `${name} at ${addr}`],
           (error) => error instanceof OldHandshakeError ? [addr] : [],
         )
       ),
     );
-    this.#found = answers.flat().sort();
+    const named = answers.flat().sort();
+    this.#found = named.length > 0 ? named : this.#diallers;
+    this.#asked = all;
     const nowMs = clock.now();
     this.#foundSinceMs = this.problem === undefined
       ? Infinity
       : Math.min(this.#foundSinceMs, nowMs);
-    if (nowMs - this.#foundSinceMs >= GRACE_MS) refuse(this.#refusal);
+    if (nowMs - this.#foundSinceMs >= graceMs) refuse(this.#refusal);
   }
 }

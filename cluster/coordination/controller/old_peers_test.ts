@@ -17,6 +17,7 @@ function setUp(log = new Log()) {
       asked.push(addr);
       return Promise.reject(addr === "old:1" ? new OldHandshakeError(addr, "old") : new Error());
     },
+    graceMs: 3_000,
     refuse: ({ message }) => refusals.push([clock.now(), message]),
   });
   return { clock, peers, asked, refusals };

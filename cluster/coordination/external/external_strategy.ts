@@ -101,6 +101,8 @@ export class ExternalStrategy extends SessionStrategy implements Strategy {
       ...options,
       state: () => election.newestState,
       addrs: () => [],
+      // A member of 0.9.0 looks like its record, until its predecessor's session has expired.
+      graceMs: timing.recoveryMs,
       ask: async (addr) => {
         const response = await rpc.request(addr, { type: "position" }, {
           timeoutMs: timing.responseMs,

@@ -101,10 +101,18 @@ export class GossipStrategy implements Strategy {
       ...isolated
         ? [`has never reached another member, and leads all partitions${this.#entry.causes}`]
         : [],
+    ];
+  }
+
+  /** An ignored peer leads keys that this member gives to others. */
+  get problems(): readonly string[] {
+    const { old } = this.#roster;
+    const unnamed = this.#entry.oldAddrs.filter((addr) => !old.some((one) => one.addr === addr));
+    return [
       ...this.#roster.incompatible.map((name) =>
         `ignores ${name}, which has other 'partitions' or another 'hash': restart it with the cluster's values`
       ),
-      ...[...this.#roster.old, ...this.#entry.oldAddrs].map((peer) =>
+      ...[...old.map(({ name }) => name), ...unnamed].map((peer) =>
         `ignores ${peer}, which uses a protocol version below ${MIN_PROTOCOL}: upgrade @ck/cluster on it, or remove its 'maxProtocol'`
       ),
     ];
@@ -216,6 +224,7 @@ export class GossipStrategy implements Strategy {
     const nowMs = wallMs();
     const heard = nodes.filter(({ left }) => !left)
       .map(({ id: name, down }) => ({ name, down, text: this.#textOf(name) }));
+    const problems = this.problems.join();
     const state = this.#states.of({
       members: this.#roster.update(heard, this.#layout, now),
       departed: nodes.filter(({ left }) => left)
@@ -224,6 +233,7 @@ export class GossipStrategy implements Strategy {
       nowMs,
     });
     changed(state);
+    if (this.problems.join() !== problems) this.#options.sessionChanged();
     this.#forget(state);
     this.#cancel();
     const deadline = this.#roster.deadline(now);

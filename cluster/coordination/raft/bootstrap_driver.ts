@@ -109,6 +109,7 @@ export class BootstrapDriver {
         this.#candidates.setListed(seeds.addrs);
         this.#feed({ type: "seeds", ...seeds });
         this.changed();
+        if (this.#invalidSeeds) this.#denyUnlessAnswered(() => this.#invalidSeeds);
       },
     });
     const now = options.clock.now();
@@ -358,6 +359,14 @@ export class BootstrapDriver {
         this.#denyUnlessAnswered(() => otherStrategies.refusal);
       }
     }
+  }
+
+  /** The error of a new member that cannot tell where its cluster is. */
+  get #invalidSeeds(): ClusterError | undefined {
+    const { mistake } = this.#list;
+    return mistake === undefined || belongsTo(this.#options.own()) !== undefined
+      ? undefined
+      : new ClusterError("otherSettings", `Cannot join as ${mistake}`);
   }
 
   #denyUnlessAnswered(refusal: () => ClusterError | undefined): void {

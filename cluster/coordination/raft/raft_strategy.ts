@@ -49,6 +49,7 @@ export interface RaftStrategyOptions extends StrategyOptions, Pick<SeedListOptio
 
 /** A round trip between mounted members takes up to four turns. */
 const MIN_ELECTION_TURNS = 5;
+const OLD_PEER_GRACE_MS = 3_000;
 
 /** One member of a `raft()` cluster. */
 export class RaftStrategy extends SessionStrategy implements Strategy {
@@ -103,6 +104,7 @@ export class RaftStrategy extends SessionStrategy implements Strategy {
     const oldPeers = this.#oldPeers = new OldPeers({
       ...options,
       state: () => this.#identity.state,
+      graceMs: OLD_PEER_GRACE_MS,
       ...helloSurvey(this, () => this.#bootstrapDriver, this.#loaded.promise, options.clusterName),
       refuse: (error) => this.sessions.refuse(error),
     });
@@ -193,7 +195,10 @@ export class RaftStrategy extends SessionStrategy implements Strategy {
         this.#guard.observe(hello);
         return this.#historyGuard.observe(hello);
       },
-      bootstrap: (gone) => void this.sessions.transition(() => this.#bootstrap(gone, false)),
+      bootstrap: (gone) => {
+        if (!oldPeers.permitBootstrap()) return;
+        void this.sessions.transition(() => this.#bootstrap(gone, false));
+      },
       advanceIncarnation: (incarnation) =>
         void this.sessions.transition(() => this.#identity.advanceIncarnation(incarnation)),
       evicted: (cluster) => void this.sessions.transition(() => this.#identity.forget(cluster)),
@@ -333,6 +338,11 @@ export class RaftStrategy extends SessionStrategy implements Strategy {
         () => this.#options.logger.warn(portClosedText(profile().addr)),
       );
     }, signal);
+  }
+
+  /** A member with a state asks its stored addresses instead, since the dialler may be a client. */
+  dialledByOldPeer(from: string): void {
+    if (this.#identity.group === undefined) this.#oldPeers.dialledBy(from);
   }
 
   peerExited(member: MemberId, session: number): void {

@@ -51,6 +51,7 @@ export class SeedList {
   /** Names that have resolved to several members. */
   readonly #many = new Set<string>();
   #failing = new Set<string>();
+  #mistake: string | undefined;
   #hasListed = false;
   #stopped = false;
   #listing: Promise<void> | undefined;
@@ -58,6 +59,11 @@ export class SeedList {
 
   constructor(options: SeedListOptions) {
     this.#options = options;
+  }
+
+  /** Why the last list was invalid. What it has left out may be a running cluster. */
+  get mistake(): string | undefined {
+    return this.#mistake;
   }
 
   /** Publishes the first list synchronously. */
@@ -93,7 +99,9 @@ export class SeedList {
     );
     this.#cancel = () => abort.abort();
     const failing = new Set<string>();
-    const onFailure = ({ source, error }: DiscoveryFailure) => {
+    let mistake: string | undefined;
+    const onFailure = ({ source, error, isInvalid }: DiscoveryFailure) => {
+      if (isInvalid) mistake ??= `its list of peers is invalid: ${(error as Error)?.message}`;
       const isChange = !this.#failing.has(source) && !failing.has(source) && !this.#stopped;
       if (isChange) logger.warn("could not look for members; trying again", { source, error });
       failing.add(source);
@@ -116,6 +124,7 @@ export class SeedList {
       if (!failing.has(source)) logger.warn("can look for members again", { source });
     }
     this.#failing = failing;
+    this.#mistake = mistake;
     this.#hasListed = true;
     this.#cancel = clock.setTimer(
       hasQuorum() ? WORKING_MS : SEARCHING_MS,
@@ -149,6 +158,7 @@ export class SeedList {
 
   #obstacle(): string | undefined {
     const { seeds, discovery, minClusterSize, isPod } = this.#options;
+    if (this.#mistake !== undefined) return this.#mistake;
     const unknown = seeds.find((seed) => this.#isName(seed) && !this.#resolved.has(seed));
     if (unknown !== undefined) {
       if (!this.#hasListed) return "waits for the first answer of DNS for its seeds";

@@ -11,12 +11,14 @@ export function memberTransport(
   base: Transport,
   { secret, acceptedSecrets, encryption, logger }: ResolvedOptions,
   clock: Clock,
+  onOldHandshake: (from: string) => void = () => {},
 ): SecuredTransport {
   const throttle = new LogThrottle(REFUSAL_LOG_INTERVAL_MS);
   return secured(base, {
     secret,
     acceptedSecrets,
     encryption,
+    onOldHandshake,
     refused(from, message) {
       const held = throttle.pass(message, clock.now());
       if (held !== undefined) logger.warn(message, { from, held });

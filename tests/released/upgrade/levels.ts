@@ -122,10 +122,8 @@ async function ignoreOld({ replace }: Members, released: Build, current: Build):
     replace(2, released, OLD_LEVEL),
   ]);
   await eventually("the old peer is ignored and named", async () => {
-    assertMatch(
-      (await member.call<ClusterHealth>("health")).reasons.join(),
-      /ignores c, .*upgrade/,
-    );
+    const { status, reasons } = await member.call<ClusterHealth>("health");
+    assertMatch(`${status} ${reasons}`, /^degraded .*ignores c, .*upgrade/);
     assertEquals(await member.call<string[]>("members"), ["a", "b"]);
     return true;
   });

@@ -26,7 +26,7 @@ export class MemberRoster {
   /** Members that are ignored because their partitioning differs. */
   incompatible: readonly string[] = [];
   /** Live members that are ignored because they speak only an earlier protocol. */
-  old: readonly string[] = [];
+  old: readonly { readonly name: string; readonly addr: string }[] = [];
 
   /** @param evictAfterMs How long an unreachable member stays. */
   constructor(evictAfterMs: number) {
@@ -50,14 +50,14 @@ export class MemberRoster {
   update(all: readonly GossipPeer[], layout: Layout, nowMs: number): readonly KnownMember[] {
     const records = new Map<string, Remembered>();
     const incompatible: string[] = [];
-    const old: string[] = [];
+    const old: MemberRoster["old"][number][] = [];
     const members = all.flatMap(({ name, down, text }): readonly KnownMember[] => {
       const before = this.#records.get(name);
       const announced = parseAnnouncement(text);
       const announcement = announced ?? before?.announcement;
       if (announcement === undefined) return [];
       if (isOldPeer(announcement)) {
-        if (!down) old.push(name);
+        if (!down) old.push({ name, addr: announcement.addr });
         return [];
       }
       if (announcement.partitions !== layout.partitions || announcement.hash !== layout.hash) {
