@@ -8,22 +8,12 @@
 import { assert } from "@std/assert";
 import { Buffer } from "node:buffer";
 import type { Cluster } from "../cluster.ts";
+import { profile } from "../coordination/core/_harness.ts";
 import { addrOf, Machines, type StartOptions } from "./_harness.ts";
 
 /** The options of a member that announces these protocol versions. */
 export function announcing(name: string, protocols: readonly number[]): StartOptions {
-  const profile = {
-    addr: addrOf(name),
-    weight: 1,
-    services: {},
-    metadata: {},
-    replicas: 3,
-    minReplicas: 2,
-    hasAppData: false,
-    durable: false,
-    protocols,
-  };
-  return { disk: false, raft: { profile: () => profile } };
+  return { disk: false, raft: { profile: () => profile(addrOf(name), { protocols }) } };
 }
 
 /** Members with disks that were all killed at level 8, after `use` had run on them. */

@@ -110,7 +110,7 @@ export function ciPlan(seed: number, options: { each: boolean } = { each: false 
     ],
     released: [
       build,
-      task("realtime", "released stored"),
+      ...RELEASES.map(({ name }) => task("realtime", `released stored --release ${name}`)),
       ...["directories", "levels"].map((kind) =>
         task("realtime", `released upgrade ${last} --only ${kind}`, { after: build.name })
       ),

@@ -6,7 +6,7 @@
 import { ClusterError } from "../errors.ts";
 import { type Candidate, Candidates } from "../seeds/candidates.ts";
 import type { OtherStrategies } from "../seeds/other_strategies.ts";
-import { Rejections, SECRET_GRACE_MS } from "../seeds/rejections.ts";
+import { Rejections } from "../seeds/rejections.ts";
 import { SeedList, type SeedListOptions } from "../seeds/seed_list.ts";
 import { SeedWatch } from "../seeds/seed_watch.ts";
 import type { JsonRpc } from "../../../transport/rpc/json/json_rpc.ts";
@@ -26,11 +26,12 @@ import { type Transport, UnreachableError } from "../../../transport/transport.t
 import { OldHandshakeError, SecretError } from "../../../transport/rpc/secret.ts";
 import { EARLY_START_MS, WAIT_ENDED } from "../seeds/start_waits.ts";
 import { textOf } from "./bootstrap_status.ts";
+import { StartDenials, type StartDenialsOptions } from "./start_denials.ts";
 import { runStep } from "../../../kit/faults.ts";
 
 /** Options of {@link BootstrapDriver}. */
-export interface BootstrapDriverOptions extends Omit<SeedListOptions, "listed"> {
-  readonly clusterName: string;
+export interface BootstrapDriverOptions
+  extends Omit<SeedListOptions, "listed">, StartDenialsOptions {
   readonly dir?: string | undefined;
   readonly hasOwnPort?: boolean;
   /** For {@link SeedWatch}. */
@@ -53,8 +54,6 @@ export interface BootstrapDriverOptions extends Omit<SeedListOptions, "listed"> 
   readonly retired: () => string | undefined;
   /** Called with the address of a member that is in contact with this cluster's leader. */
   readonly hint: (addr: string) => void;
-  /** Called when the only responses so far have another secret, cluster name or strategy. */
-  readonly denied: (error: ClusterError) => void;
 }
 
 const HELLO_TIMEOUT_MS = 2_000;
@@ -71,7 +70,7 @@ export class BootstrapDriver {
   /** Names of members that responded at an address other than their advertised one. */
   readonly #aliases = new Map<string, string>();
   #cancel: () => void = () => {};
-  readonly #foreign = new Set<string>();
+  readonly #denials: StartDenials;
   /** The probes without a result, the oldest first. */
   readonly #pending = new Set<{ readonly sentMs: number }>();
   readonly #rejections: Rejections;
@@ -84,18 +83,15 @@ export class BootstrapDriver {
   #probed = false;
   /** Rounds pause while there is a leader and no address to probe. */
   #idle = false;
-  /** Whether any other process has responded. */
-  #answered = false;
   #nextWarningMs: number;
   /** Whether the log's last line on this subject is a wait. */
   #hasWarned = false;
   /** Until then, absent members may simply be starting too. */
   #earlyUntilMs: number;
-  /** Set by the first refusal of the secret, or the first seed of another strategy. */
-  #cancelGrace: (() => void) | undefined;
 
   constructor(options: BootstrapDriverOptions) {
     this.#options = options;
+    this.#denials = new StartDenials(options);
     this.#rejections = new Rejections(options.hasOwnPort);
     this.#candidates = new Candidates(options.seeds);
     this.#watch = new SeedWatch(
@@ -109,7 +105,7 @@ export class BootstrapDriver {
         this.#candidates.setListed(seeds.addrs);
         this.#feed({ type: "seeds", ...seeds });
         this.changed();
-        if (this.#invalidSeeds) this.#denyUnlessAnswered(() => this.#invalidSeeds);
+        if (this.#invalidSeeds) this.#denials.denyUnlessAnswered(() => this.#invalidSeeds);
       },
     });
     const now = options.clock.now();
@@ -204,7 +200,7 @@ export class BootstrapDriver {
   stop(): void {
     this.#running = false;
     this.#list.stop();
-    this.#cancelGrace?.();
+    this.#denials.close();
     this.#cancel();
   }
 
@@ -319,14 +315,14 @@ export class BootstrapDriver {
       if (!this.#running) return;
       if (hello?.clusterName !== clusterName || hello.cluster) this.#candidates.exclude(addr);
       if (hello?.clusterName !== clusterName) {
-        if (hello !== undefined) this.#foreignAt(addr, hello.clusterName);
+        if (hello !== undefined) this.#denials.foreignAt(addr, hello.clusterName);
         const why = hello === undefined
           ? "another program answers there"
           : `it belongs to the cluster '${hello.clusterName}', not to '${clusterName}'`;
         return this.#feed({ type: "failed", round, addr, refused: false, why });
       }
       const own = this.#options.own(), { cluster, processId, name } = own;
-      this.#answered ||= hello.processId !== processId;
+      this.#denials.isAnswered ||= hello.processId !== processId;
       const why = this.#options.observeHello(hello);
       if (why !== undefined) {
         return this.#feed({ type: "failed", round, addr, refused: false, why });
@@ -354,9 +350,9 @@ export class BootstrapDriver {
       this.#feed({ type: "failed", round, addr, refused, ...(why !== undefined && { why }) });
       if (error instanceof OldHandshakeError) this.#options.oldPeers.suspect(addr);
       else if (error instanceof SecretError) {
-        this.#denyUnlessAnswered(() => new ClusterError("otherSecret", error.message));
+        this.#denials.denyUnlessAnswered(() => new ClusterError("otherSecret", error.message));
       } else if (mismatch !== undefined && belongsTo(this.#options.own()) === undefined) {
-        this.#denyUnlessAnswered(() => otherStrategies.refusal);
+        this.#denials.denyUnlessAnswered(() => otherStrategies.refusal);
       }
     }
   }
@@ -367,29 +363,6 @@ export class BootstrapDriver {
     return mistake === undefined || belongsTo(this.#options.own()) !== undefined
       ? undefined
       : new ClusterError("otherSettings", `Cannot join as ${mistake}`);
-  }
-
-  #denyUnlessAnswered(refusal: () => ClusterError | undefined): void {
-    if (this.#answered) return;
-    this.#cancelGrace ??= this.#options.clock.setTimer(SECRET_GRACE_MS, () => {
-      this.#cancelGrace = undefined;
-      const error = this.#answered ? undefined : refusal();
-      if (error !== undefined) this.#options.denied(error);
-    });
-  }
-
-  /** Gives up a start when all other seeds belong to a cluster of another name. */
-  #foreignAt(addr: string, other: string): void {
-    const { seeds, clusterName, denied, addr: own } = this.#options;
-    if (!seeds.includes(addr) || this.#answered) return;
-    this.#foreign.add(addr);
-    if (!seeds.every((seed) => seed === own || this.#foreign.has(seed))) return;
-    denied(
-      new ClusterError(
-        "otherSettings",
-        `Cannot join as the settings must be the cluster's: ${addr} belongs to '${other}', and 'clusterName' is '${clusterName}'`,
-      ),
-    );
   }
 
   /** Periodically logs what blocks the start. */

@@ -8,10 +8,10 @@ import { Protocols } from "../../../transport/protocols/protocols.ts";
 import { type Conn, type Transport, UnreachableError } from "../../../transport/transport.ts";
 import { JsonRpc } from "../../../transport/rpc/json/json_rpc.ts";
 import { MESSAGES } from "../codec.ts";
-import { type ClusterSummary, type Hello, NO_POSITION } from "../core/bootstrap/hello.ts";
+import type { ClusterSummary, Hello } from "../core/bootstrap/hello.ts";
 import { type VoteOutlook, voteOutlook } from "../core/bootstrap/kept_votes.ts";
 import { isOldPeer, needsMigration } from "../core/migration.ts";
-import { type MemberId, nameOf } from "../core/state.ts";
+import type { MemberId } from "../core/state.ts";
 import type { Candidate } from "../seeds/candidates.ts";
 import { OtherStrategies } from "../seeds/other_strategies.ts";
 import { assertOwnAddress } from "../seeds/own_address.ts";
@@ -32,6 +32,7 @@ import { GenerationGuard } from "./generation_guard.ts";
 import { helloSurvey } from "./hello_survey.ts";
 import { HistoryGuard } from "./history_guard.ts";
 import { PeerRequests } from "./peer_requests.ts";
+import { rememberedBy } from "./remembered.ts";
 import { TurnClock } from "../../../kit/scheduling/turn_clock.ts";
 import { SessionStrategy } from "../controller/session_strategy.ts";
 
@@ -261,20 +262,8 @@ export class RaftStrategy extends SessionStrategy implements Strategy {
   }
 
   get remembered(): Strategy["remembered"] {
-    const { group, state } = this.#identity;
-    const voters = group?.voters.map(([id, addr]) => ({ name: nameOf(id), addr })) ?? [];
-    const all = [
-      ...voters,
-      ...state.members,
-      ...group?.elections.peers ?? [],
-      ...this.#bootstrapDriver.answering,
-    ];
-    const [base, term, index] = group?.position ?? NO_POSITION;
-    return {
-      // An older copy that has continued has the latest term, but must not be chosen for recover().
-      position: [this.#historyGuard.isSuspended ? 0 : base, term, index],
-      members: [...new Map(all.map(({ name, addr }) => [name, { name, addr }])).values()],
-    };
+    const { answering } = this.#bootstrapDriver;
+    return rememberedBy(this.#identity, answering, this.#historyGuard.isSuspended);
   }
 
   /** What this member tells its peers about its cluster. */
