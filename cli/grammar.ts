@@ -193,7 +193,8 @@ export function helpOf(name = ""): readonly string[] {
     "Commands ask --url, else CLUSTER_URL, else the members of up, else 127.0.0.1:7946.",
     "The secret is in --secret-file, else CK_SECRET, else CLUSTER_SECRET, else that of up.",
     "CK_ENCRYPTION=required refuses to send anything unencrypted that needs the secret.",
-    "up reads CK_CLUSTER_NAME and CK_DIR. NO_COLOR or TERM=dumb disables colour.",
+    "up reads CK_CLUSTER_NAME and CK_DIR.",
+    "NO_COLOR or TERM=dumb disables colour, and FORCE_COLOR forces it.",
     "Exit codes: 0 done, 1 failed, 2 usage, 3 unreachable, 4 degraded, 5 critical, 6 denied.",
     `More: ${PROGRAM} COMMAND --help, ${PROGRAM} --version`,
   ];

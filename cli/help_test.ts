@@ -23,7 +23,7 @@ describe("--help", needs("read"), () => {
       // up_member.ts reads only a variable that up has set.
       .filter((file) => file.endsWith(".ts") && !/_test|_harness|testdata|up_member/.test(file))
       .flatMap((file) => read(file).match(/.*(process\.env|styleText\().*/g) ?? [])
-      .map((line) => line.replace("styleText(", "NO_COLOR TERM ")); // which it reads for us
+      .map((line) => line.replace("styleText(", "FORCE_COLOR NO_COLOR TERM ")); // which it reads for us
     assertEquals(named, variables(lines.join("\n")));
   });
 });
