@@ -3,15 +3,13 @@
  *
  * @module
  */
-import { readFileSync } from "node:fs";
+import manifest from "../../package.json" with { type: "json" };
 import { assertEquals } from "@std/assert";
-import { rootFolder, runtime } from "../runtimes.ts";
+import { runtime } from "../runtimes.ts";
 import type { Project } from "./project.ts";
 
-const { peerDependencies } = JSON.parse(readFileSync(`${rootFolder}package.json`, "utf8"));
-
 /** The start of the peer's range. */
-export const OLDEST_HONO: string = `hono@${/4[\d.]+/.exec(peerDependencies.hono)![0]}`;
+export const OLDEST_HONO: string = `hono@${/4[\d.]+/.exec(manifest.peerDependencies.hono)![0]}`;
 
 const PROGRAM = `
 import { Cluster, listen } from "@ck/cluster";
