@@ -18,7 +18,10 @@ const MEETING_MS = 2 * TIMES.leaseMs;
 
 /** A harmed member's replica, which may lack writes that other members have. */
 interface Doubt {
-  readonly replica: string;
+  /** That replica, and any whose demotion a majority with the harmed member has forgotten. */
+  readonly replicas: Set<string>;
+  /** The version of the partition's record at the harm. */
+  readonly version: number;
   /** The intact members that were in sync at the harm. */
   readonly holders: readonly string[];
 }
@@ -58,11 +61,11 @@ export class OlderDirectory implements Workload {
   harmed(name: string, { mayRewindRaft, mayRewindData }: Harm): void {
     if (mayRewindRaft) this.#rewound = name;
     if (!mayRewindData) return;
-    for (const [partition, { inSync }] of this.state.partitions.entries()) {
+    for (const [partition, { inSync, version }] of this.state.partitions.entries()) {
       const own = inSync.find(({ member }) => nameOf(member) === name);
       if (own === undefined) continue;
       const holders = inSync.filter((one) => one !== own).map(({ member }) => member);
-      this.#doubts.set(partition, { replica: replicaId(own), holders });
+      this.#doubts.set(partition, { replicas: new Set([replicaId(own)]), version, holders });
     }
   }
 
@@ -87,12 +90,16 @@ export class OlderDirectory implements Workload {
   committed(state: State): void {
     if (state.version <= this.state.version) return;
     this.state = state;
-    for (const [partition, { replica, holders }] of this.#doubts) {
+    for (const [partition, { replicas, version, holders }] of this.#doubts) {
       const remaining = holders.filter((id) => isMember(state, id));
-      const isInSync = state.partitions[partition]!.inSync.some((one) =>
-        replicaId(one) === replica
-      );
-      if (!isInSync || remaining.some((id) => this.#hasMet(id, replica))) {
+      const record = state.partitions[partition]!;
+      for (const one of record.version < version ? record.inSync : []) {
+        if (!holders.includes(one.member)) replicas.add(replicaId(one));
+      }
+      const older = record.inSync.map(replicaId).filter((one) => replicas.has(one));
+      if (
+        older.length === 0 || remaining.some((id) => older.some((one) => this.#hasMet(id, one)))
+      ) {
         this.#doubts.delete(partition);
       } else if (remaining.length === 0) {
         this.#doubts.delete(partition);
