@@ -132,6 +132,31 @@ describe("the page in a browser", needsBrowser(), () => {
     }
   });
 
+  it("does not ask for the secret outside a secure context", SLOW, async () => {
+    await using cluster = await Cluster.join({ listen: "127.0.0.1:0", logger: false });
+    await queue(cluster, "mail").add(1);
+    const app = new Hono().route("/cluster", cluster.api());
+    const page = await browser.newPage();
+    try {
+      // The test answers every request itself, so the name is never resolved.
+      await page.route("**", async (route) => {
+        const request = route.request();
+        const headers = request.headers();
+        if (headers.accept === "text/event-stream") return await route.abort();
+        const response = await app.request(request.url(), { headers });
+        const contentType = response.headers.get("content-type");
+        await route.fulfill({ contentType, body: await response.text() });
+      });
+      await page.goto("http://member.test/cluster");
+      await page.getByRole("button", { name: "Pause mail" }).click();
+      await page.getByText("not sent over plain HTTP").waitFor();
+      assert(await page.getByLabel("Cluster secret").isHidden());
+      assert(await page.getByRole("button", { name: "Confirm" }).isDisabled());
+    } finally {
+      await page.close();
+    }
+  });
+
   it("changes when a member is killed, and says so when its own is", SLOW, async () => {
     const ports = await freePorts(3);
     const seeds = ports.map((port) => `127.0.0.1:${port}`);

@@ -1,6 +1,7 @@
 /**
  * Pausing and resuming a queue. The page has no rights of its own: it asks for the cluster's secret
- * each time, and sends an administrative request.
+ * each time, and sends an administrative request. It does so only in a secure context, which is
+ * HTTPS or loopback.
  *
  * @module
  */
@@ -34,8 +35,12 @@ addEventListener("click", ({ target }) => {
   const queue = JSON.parse(data.queue);
   command = { queue, paused: data.verb === "Pause" };
   byId("question").textContent = data.verb + " the queue " + queue + "?";
-  byId("refusal").textContent = byId("secret").value = "";
-  byId("send").disabled = false;
+  byId("secret").value = "";
+  byId("secret").parentNode.style.display = isSecureContext ? "" : "none";
+  byId("send").disabled = !isSecureContext;
+  byId("refusal").textContent = isSecureContext ? "" :
+    "This needs the cluster's secret, which is not sent over plain HTTP. " +
+    "Open the dashboard over HTTPS or at localhost, or use ck-cluster.";
   byId("confirm").showModal();
 });
 
