@@ -111,8 +111,13 @@ export interface ClusterOptions extends MemberOptions {
   readonly listeners?: ClusterListeners;
   /** Migrates data stored in your own files or tables. Requires `replicas`; not with `gossip()`. */
   readonly provide?: DataProvider;
-  /** Authenticates members and encrypts their traffic. Line breaks around it are dropped. @default {CK_SECRET} or `CLUSTER_SECRET`, or none: anyone who reaches the port can join */
-  readonly secret?: string;
+  /**
+   * Authenticates members and encrypts their traffic. Line breaks around it are dropped. Beyond loopback, a member needs one of
+   * 16 characters, or mutual TLS. With `false` or `CK_SECRET=false`, anyone who reaches the port can join.
+   *
+   * @default {CK_SECRET} or `CLUSTER_SECRET`; unconfigured copies generate one
+   */
+  readonly secret?: string | false;
   /**
    * Up to 8 more secrets that members and HTTP callers may present, to rotate `secret` without downtime.
    *

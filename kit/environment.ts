@@ -72,6 +72,17 @@ export function aliasedVariable(suffix: "SECRET" | "SEEDS"): string | null | und
   return memberVariable(`CK_${suffix}`) ?? alias;
 }
 
+/**
+ * The secret in `CK_SECRET`, or else in `CLUSTER_SECRET`. It is `false` if one of them says so and
+ * neither holds a secret, and `undefined` if both are unset, empty or unreadable.
+ */
+export function secretVariable(): string | false | undefined {
+  const values = [aliasedVariable("SECRET")];
+  if (values[0]) values.push(readVariable("CLUSTER_SECRET"));
+  const given = values.filter((value): value is string => !!value);
+  return given.length === 0 ? undefined : given.find((one) => trimSecret(one) !== "false") ?? false;
+}
+
 /** A secret without the line breaks that `echo`, editors and YAML leave around it. Spaces stay: running members use them as part of the key. */
 export function trimSecret(secret: string): string {
   return secret.replace(/^[\r\n]+|[\r\n]+$/g, "");

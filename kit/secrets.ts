@@ -20,12 +20,12 @@ export type Encryption = "preferred" | "required" | "off";
 const MAX_ACCEPTED_SECRETS = 8;
 const MIN_GOOD_SECRET_CHARS = 16;
 
-/** Returns the secret without surrounding line breaks. @throws {TypeError} When it is malformed. */
+/** Returns the secret without surrounding line breaks, or `undefined` for `false`. @throws {TypeError} When it is malformed. */
 export function checkSecret(action: string, secret: unknown): string | undefined {
-  if (secret === undefined) return undefined;
+  if (secret === undefined || secret === false) return undefined;
   if (isSecret(secret)) return trimSecret(secret);
   throw new TypeError(
-    `Cannot ${action} as 'secret' must be a string of 1 to 200 characters, without a line break`,
+    `Cannot ${action} as 'secret' must be a string of 1 to 200 characters, without a line break, or false`,
   );
 }
 

@@ -28,7 +28,11 @@ import type { Logger } from "../kit/logger.ts";
 import { shown } from "../kit/pure/words.ts";
 import { assertKnown } from "../kit/pure/options.ts";
 import { assertFunction, assertOptions, assertRange } from "../kit/pure/arguments.ts";
-import { checkSecretOptions, type SecretOptions } from "../transport/secure/secret_options.ts";
+import {
+  checkSecretOptions,
+  type SecretOptions,
+  type Secrets,
+} from "../transport/secure/secret_options.ts";
 
 /** A transport, perhaps one that is mounted in a server. */
 export interface NodeTransport extends Transport {
@@ -139,11 +143,11 @@ export interface NodeOptions extends SecretOptions {
 
 /** {@link NodeOptions}, checked and complete. */
 export interface ResolvedNodeOptions extends
+  Secrets,
   Omit<
     Required<NodeOptions>,
-    "discovery" | "resolver" | "tls" | "waitTimeoutMs" | "registry" | "secret" | "shardByTags"
+    "discovery" | "resolver" | "tls" | "waitTimeoutMs" | "registry" | keyof Secrets | "shardByTags"
   > {
-  readonly secret: string | undefined;
   readonly tags: Tags;
   readonly shardByTags: ShardByTags | undefined;
   readonly limits: Required<NodeLimits>;

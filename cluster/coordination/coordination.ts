@@ -16,6 +16,8 @@ export interface Backend {
   readonly durable: boolean;
   /** Stores and objects persist in the `data` subdirectory, which has its own lock. */
   readonly dir?: string | undefined;
+  /** Whether the user chose memory, by `dir: false`, `persist: false` or `CK_DIR=false`. */
+  readonly isMemoryChosen?: boolean;
   /** Whether the coordination database also holds the data. */
   readonly persists?: boolean;
   /** `false` if each member computes its own state. See {@link assertConsensus}. */

@@ -4,10 +4,10 @@
  *
  * @module
  */
-import { memberVariable } from "../../kit/environment.ts";
 import { assertRange } from "../../kit/pure/arguments.ts";
-import { assertKnown, misuse } from "../../kit/pure/options.ts";
+import { assertKnown } from "../../kit/pure/options.ts";
 import { type Backend, type Coordination, coordination, memberPlaces } from "./coordination.ts";
+import { dirOption } from "./dir_option.ts";
 import type { StrategyOptions } from "./strategy.ts";
 import { loadModule } from "../../kit/load_module.ts";
 import { warnIgnored } from "../../kit/ignored_options.ts";
@@ -17,10 +17,11 @@ export interface RaftCoordinationOptions {
   /**
    * A persistent directory, one per member. With it, the cluster and its data survive a full
    * restart.
+   * `false` keeps all in memory. A member beyond loopback must choose.
    *
-   * @default {CK_DIR} or none: all in memory
+   * @default {CK_DIR} which may be `false`; on loopback, memory
    */
-  readonly dir?: string;
+  readonly dir?: string | false;
   /** After a crash, keys have a new leader within twice this. 500 to 60,000 ms. @default {2500} */
   readonly leaseMs?: number;
 }
@@ -42,16 +43,16 @@ export interface RaftCoordinationOptions {
  */
 export function raft(options: RaftCoordinationOptions = {}): Coordination {
   assertKnown("coordinate by Raft", options, ["dir", "leaseMs"], "", memberPlaces());
-  const { dir = memberVariable("CK_DIR"), leaseMs = 2_500 } = options;
-  if (dir !== undefined && (typeof dir !== "string" || dir === "")) {
-    throw new TypeError(misuse("coordinate by Raft", "'dir' must be a path", dir));
-  }
+  const { leaseMs = 2_500 } = options;
+  const chosenDir = dirOption("coordinate by Raft", options.dir);
+  const dir = chosenDir || undefined;
   assertRange("coordinate by Raft", "leaseMs", leaseMs, { min: 500, max: 60_000 });
   return coordination("raft", {
     durable: dir !== undefined,
-    plainOptions: () => ({ dir, leaseMs }),
+    plainOptions: () => ({ dir: chosenDir, leaseMs }),
     leaseMs,
     dir,
+    isMemoryChosen: chosenDir === false,
     load: async () => {
       const { DiskStorage, MemoryStorage, RaftStrategy } = await loadModule(
         "cluster/coordination/raft/mod",

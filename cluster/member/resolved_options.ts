@@ -49,6 +49,8 @@ export interface ResolvedOptions {
   readonly listeners: ClusterListeners;
   readonly provide: DataProvider | undefined;
   readonly secret: string | undefined;
+  /** Whether the user chose to admit anyone, by `secret: false` or `CK_SECRET=false`. */
+  readonly isOpen: boolean;
   readonly acceptedSecrets: readonly string[];
   readonly encryption: Encryption;
   readonly tls: ClientTlsOptions | undefined;
@@ -100,8 +102,8 @@ export function configOf(
   },
 ): Readonly<Record<string, unknown>> {
   const { coordination, tls, secret, logger: _, registry: __, hooks, provide, ...others } = options;
-  const { member, discovery, listeners, acceptedSecrets, isDrainTimeoutExplicit: ___, ...rest } =
-    others;
+  const { member, discovery, listeners, acceptedSecrets, isOpen: _isOpen, ...more } = others;
+  const { isDrainTimeoutExplicit: ___, ...rest } = more;
   return Object.freeze({
     ...rest,
     weight: 1,

@@ -121,7 +121,13 @@ function configOf(
   return {
     plain: {
       ...Object.fromEntries(Object.entries(options).filter(([name]) => !local.includes(name))),
-      ...{ name, clusterName, secret, acceptedSecrets, encryption },
+      ...{
+        name,
+        clusterName,
+        secret: resolved.isOpen ? false : secret,
+        acceptedSecrets,
+        encryption,
+      },
       ...(hash !== undefined && { hash }),
       ...(minClusterSize !== undefined && { minClusterSize }),
       ...(options.logger === false && { logger: false }),

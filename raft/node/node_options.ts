@@ -17,7 +17,11 @@ import { SNAPSHOT_CHUNK_BYTES } from "../transport/snapshot_stream.ts";
 import { defaultTransportLimits, type RaftTransportLimits } from "../transport/raft_transport.ts";
 import { assertKnown } from "../../kit/pure/options.ts";
 import { assertBoolean, assertRange } from "../../kit/pure/arguments.ts";
-import { checkSecretOptions, type SecretOptions } from "../../transport/secure/secret_options.ts";
+import {
+  checkSecretOptions,
+  type SecretOptions,
+  type Secrets,
+} from "../../transport/secure/secret_options.ts";
 
 /** An initial voter. */
 export interface Founder {
@@ -207,7 +211,8 @@ export type RaftNodeNumbers = Required<
 
 /** {@link RaftNodeOptions} with defaults applied. */
 export type ResolvedRaftNodeOptions<Result> =
-  & Omit<RaftNodeOptions<Result>, "logger">
+  & Omit<RaftNodeOptions<Result>, "logger" | keyof SecretOptions>
+  & Secrets
   & RaftNodeNumbers
   & { readonly logger: Logger; readonly usesConsole: boolean }
   & Required<

@@ -1,5 +1,5 @@
 import { addressTexts } from "../../../kit/addresses.ts";
-import { aliasedVariable } from "../../../kit/environment.ts";
+import { aliasedVariable, secretVariable } from "../../../kit/environment.ts";
 import type { ClientOptions } from "../options.ts";
 
 /** Completes options that name no cluster with the variables that configure a member. @throws {TypeError} Without seeds. */
@@ -11,6 +11,6 @@ export function withVariables(options: ClientOptions): ClientOptions {
       `Cannot create a client as 'endpoints' or 'etcd' must be given: give one, or ${remedy}`,
     );
   }
-  const { secret = aliasedVariable("SECRET") || undefined } = options;
+  const { secret = secretVariable() || undefined } = options;
   return { ...options, endpoints: addressTexts([seeds]) as readonly string[], secret };
 }

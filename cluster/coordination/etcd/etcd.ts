@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { memberVariable } from "../../../kit/environment.ts";
+import { dirOption } from "../dir_option.ts";
 import { assertKnown, misuse } from "../../../kit/pure/options.ts";
 import type { ClientTlsOptions } from "../../../transport/http2.ts";
 import { type Coordination, coordination, memberPlaces } from "../coordination.ts";
@@ -41,10 +41,11 @@ export interface EtcdOptions {
   readonly tls?: ClientTlsOptions;
   /**
    * A persistent directory, one per member, for the data of stores and objects.
+   * `false` keeps all in memory. A member beyond loopback must choose.
    *
-   * @default {CK_DIR} or none: all in memory
+   * @default {CK_DIR} which may be `false`; on loopback, memory
    */
-  readonly dir?: string;
+  readonly dir?: string | false;
   /**
    * After a crash, keys have a new leader within twice this.
    * 500 to 60,000 ms. Below 5,000, an election in etcd may outlast the lease, and leaders pause until it is over.
@@ -63,7 +64,7 @@ export interface EtcdOptions {
 }
 
 const ACTION = "coordinate by etcd";
-const STRING_OPTIONS = ["prefix", "username", "password", "dir"] as const;
+const STRING_OPTIONS = ["prefix", "username", "password"] as const;
 
 /**
  * Coordinates through etcd 3.4 or later. Members discover each other there, and any number may join
@@ -87,7 +88,7 @@ export function etcd(options: EtcdOptions = {}): Coordination {
   assertKnown(
     ACTION,
     options,
-    ["endpoints", ...STRING_OPTIONS, "tls", "leaseMs", "pinSecret"],
+    ["endpoints", ...STRING_OPTIONS, "dir", "tls", "leaseMs", "pinSecret"],
     "",
     memberPlaces(),
   );
@@ -96,10 +97,11 @@ export function etcd(options: EtcdOptions = {}): Coordination {
     username,
     password,
     tls,
-    dir = memberVariable("CK_DIR"),
     leaseMs = 5_000,
     pinSecret = false,
   } = options;
+  const chosenDir = dirOption(ACTION, options.dir);
+  const dir = chosenDir || undefined;
   if (typeof pinSecret !== "boolean") fail("'pinSecret' must be true or false", pinSecret);
   for (const name of STRING_OPTIONS) {
     const value = options[name];
@@ -120,12 +122,13 @@ export function etcd(options: EtcdOptions = {}): Coordination {
   return coordination("etcd", {
     durable: dir !== undefined,
     plainOptions() {
-      if (tls?.certificates === undefined) return { ...options, dir };
+      if (tls?.certificates === undefined) return { ...options, dir: chosenDir };
       throw new TypeError(
         "Cannot join with 'thread' as etcd's 'tls.certificates' cannot cross threads: pass 'ca', 'cert' and 'key' instead",
       );
     },
     dir,
+    isMemoryChosen: chosenDir === false,
     leaseMs,
     // Only remote servers imply that members are remote too, and on which network.
     servers: urls.filter(({ hostname }) => !/^(localhost|127(\.\d+){3}|\[::1\])$/.test(hostname))

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { memberVariable } from "../../../kit/environment.ts";
+import { dirOption } from "../dir_option.ts";
 import { readVariable } from "../../../kit/environment.ts";
 import { hostPort, isLoopback, parseIp } from "../../../kit/pure/ip.ts";
 import { assertKnown, misuse } from "../../../kit/pure/options.ts";
@@ -44,15 +44,16 @@ export interface PostgresOptions {
    * survives the loss of all members. Writes wait for the database, and memory serves all reads.
    * `minReplicas` then defaults to 1. It excludes `dir`, and cannot be switched off again.
    *
-   * @default {false}
+   * @default {false} on loopback; beyond it, this or `dir` must be given
    */
   readonly persist?: boolean;
   /**
    * A persistent directory, one per member, for the data of stores and objects.
+   * `false` keeps all in memory. A member beyond loopback must choose.
    *
-   * @default {CK_DIR} or none: all in memory
+   * @default {CK_DIR} which may be `false`; on loopback, memory
    */
-  readonly dir?: string;
+  readonly dir?: string | false;
   /**
    * After a crash, keys have a new leader within twice this. 500 to 60,000 ms. Leaders pause when
    * the database does not respond for over half of it.
@@ -115,14 +116,13 @@ export function postgres(options: PostgresOptions | PostgresUrlOptions): Coordin
     "",
     { ...memberPlaces(), ssl: "belongs to the pool; in the URL, use sslmode and sslrootcert" },
   );
-  const { table = "ck_cluster", dir = memberVariable("CK_DIR"), leaseMs = 2_500 } = options;
+  const { table = "ck_cluster", leaseMs = 2_500 } = options;
   if (typeof table !== "string" || !TABLE.test(table)) {
     const rule = "'table' must be name or schema.name, each up to 63 letters, digits and _";
     throw new TypeError(misuse(ACTION, rule, table));
   }
-  if (dir !== undefined && (typeof dir !== "string" || dir === "")) {
-    throw new TypeError(misuse(ACTION, "'dir' must be a path", dir));
-  }
+  const chosenDir = dirOption(ACTION, options.dir);
+  const dir = chosenDir || undefined;
   assertRange(ACTION, "leaseMs", leaseMs, { type: "number", min: 500, max: 60_000 });
   const { persist = false, pinSecret = isUrl } = options;
   for (const [name, value] of Object.entries({ persist, pinSecret })) {
@@ -144,13 +144,14 @@ export function postgres(options: PostgresOptions | PostgresUrlOptions): Coordin
   return coordination("postgres", {
     durable: dir !== undefined,
     plainOptions() {
-      if (isUrl) return { ...options, dir };
+      if (isUrl) return { ...options, dir: chosenDir };
       throw new TypeError(
         "Cannot join with 'thread' as 'pool' cannot cross threads: pass 'connectionString' to postgres() instead",
       );
     },
     persists: persist,
     dir,
+    isMemoryChosen: !persist && dir === undefined && (chosenDir ?? options.persist) === false,
     leaseMs,
     servers: remoteServersOf(isUrl ? { connectionString: source } : source.options),
     load: async () => {

@@ -15,7 +15,7 @@ import type { DataProvider } from "../../member/handoff/provider.ts";
 import { type ClusterListeners, EVENT_TYPES } from "../../member/monitoring/event_map.ts";
 
 type Unchecked = Partial<
-  Pick<ResolvedOptions, "listeners" | "hooks" | "secret" | "provide" | "replicas">
+  Pick<ResolvedOptions, "listeners" | "hooks" | "provide" | "replicas">
 >;
 
 const HOOKS = ["partitionAssigned", "partitionUnassigned", "leaderElected"];
