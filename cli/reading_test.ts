@@ -5,7 +5,7 @@ import { stripVTControlCharacters } from "node:util";
 import { needs } from "../tests/_needs.ts";
 import { Failure } from "./failure.ts";
 import { Invocation } from "./invocation.ts";
-import { urlOf } from "./remote.ts";
+import { urlOf } from "./member_url.ts";
 import { table } from "./terminal.ts";
 
 describe("a command line", () => {

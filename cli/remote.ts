@@ -9,9 +9,10 @@ import { unescape } from "node:querystring";
 import { setTimeout as pause } from "node:timers/promises";
 import type { MemberStatus, Status } from "../dashboard/status.ts";
 import { Failure } from "./failure.ts";
-import { portsOf, readTextFile } from "./state_dir.ts";
+import { addressesOf, readTextFile } from "./state_dir.ts";
 import { exchange, type ExchangeOptions, type JsonResponse } from "./http.ts";
 import type { Invocation } from "./invocation.ts";
+import { urlOf } from "./member_url.ts";
 import { type Encryption, isEncryption } from "../kit/secrets.ts";
 
 /** The timeout of a read, after which the next member is tried. */
@@ -209,25 +210,6 @@ function denial(isAdminRequest: boolean, code: number, serverError: string | und
     return "wants a login for POST, which has the secret in its place: guard only GET";
   }
   return code === 401 ? "has another secret" : `refuses: ${serverError}`;
-}
-
-function addressesOf(invocation: Invocation): readonly string[] {
-  const given = (invocation.all("url").join() || process.env.CLUSTER_URL || "")
-    .split(",").map((text) => text.trim()).filter((text) => text !== "");
-  if (given.length > 0) return given;
-  const ports = portsOf(invocation);
-  return ports.length > 0 ? ports.map((port) => `127.0.0.1:${port}`) : ["127.0.0.1"];
-}
-
-/** Parses an address with the defaults of `Cluster.join()`. Errors omit the input, which may contain a password. */
-export function urlOf(text: string, hasTls: boolean = false): URL {
-  const [, scheme, host = "", path = "/cluster"] = /^(\w+:\/\/)?([^/]*)(\/.*)?$/s.exec(text)!;
-  const port = scheme === undefined && !/:\d+$/.test(host) ? ":7946" : "";
-  const whole = `${scheme ?? (hasTls ? "https://" : "http://")}${
-    host.replace(/^:/, "127.0.0.1:")
-  }${port}${path}`;
-  if (/\D/.test(host) && /^https?:/i.test(whole) && URL.canParse(whole)) return new URL(whole);
-  throw new Failure("usage", "an address must be host:port, or a URL with http or https");
 }
 
 /** Without user and password. */

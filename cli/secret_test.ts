@@ -3,14 +3,15 @@ import { assertEquals, assertThrows } from "@std/assert";
 import process from "node:process";
 import { describe, it } from "node:test";
 import { resolveOptions } from "../cluster/options.ts";
+import { withVariables } from "../cluster/client/data/variables.ts";
 import { needs } from "../tests/_needs.ts";
-import { secretOf } from "./state_dir.ts";
+import { hasSecret, secretOf } from "./state_dir.ts";
 import { Invocation } from "./invocation.ts";
 
 /** Gives only this thread another environment: test files may share a process. */
-function withVariable<T>(value: string, read: () => T): T {
+function withVariable<T>(value: string, read: () => T, CK_SECRET = ""): T {
   const { env } = process;
-  process.env = { ...env, CLUSTER_SECRET: value };
+  process.env = { ...env, CLUSTER_SECRET: value, CK_SECRET };
   try {
     return read();
   } finally {
@@ -44,3 +45,29 @@ for (const [name, read] of Object.entries(readers)) {
     });
   });
 }
+
+describe("CK_SECRET=false", needs("env", "read", "sys"), () => {
+  const invocation = new Invocation(["status", "--url", "127.0.0.1:1", "--dir", "no such folder"]);
+  const read = () => {
+    process.env.CK_SEEDS = advertiseAddr;
+    const { secret, isOpen } = resolveOptions({ advertiseAddr });
+    const cli = hasSecret(invocation) ? secretOf(invocation) : undefined;
+    return { member: secret, isOpen, client: withVariables({}).secret, cli };
+  };
+
+  it("is no secret for a member, a client and the command line", () => {
+    for (const value of ["false", "false\r"]) {
+      assertEquals(withVariable("", read, value), {
+        member: undefined,
+        isOpen: true,
+        client: undefined,
+        cli: undefined,
+      });
+    }
+  });
+
+  it("yields to a secret in CLUSTER_SECRET", () => {
+    const expected = { member: "real", isOpen: false, client: "real", cli: "real" };
+    assertEquals(withVariable("real", read, "false"), expected);
+  });
+});

@@ -1,6 +1,7 @@
 import { assertSupportedRuntime } from "../../kit/runtime_version.ts";
 import type { HeldLock } from "../coordination/leaderships.ts";
 import { ClusterError } from "../coordination/errors.ts";
+import { generatedSecretHint } from "../../kit/files/private_directory.ts";
 import { assertKnown } from "../../kit/pure/options.ts";
 import { listed } from "../../kit/pure/words.ts";
 import { StoppedError } from "../../kit/stopped_error.ts";
@@ -153,7 +154,10 @@ export function clientOf(
   };
   const dataFor = (action: string): ClientData => {
     if (data !== undefined) return data;
-    throw new TypeError(`Cannot ${action} as the client needs the cluster's secret: set 'secret'`);
+    const hint = generatedSecretHint(cache.view.members.find(({ live }) => live)?.addr ?? "");
+    throw new TypeError(
+      `Cannot ${action} as the client needs the cluster's secret: set 'secret'${hint}`,
+    );
   };
   const client: ClusterClient = {
     get members() {

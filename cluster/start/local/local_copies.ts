@@ -6,7 +6,8 @@
  * survivors keep dialling the port of a copy that has gone, so other programs avoid it while any of
  * them runs. Only the process that has bound a port changes that port's files, so no lock is needed.
  * The second line of that file is the advertised address, which the machine may since have lost.
- * The third identifies the project, and the fourth is the entry file.
+ * The third identifies the project, the fourth is the entry file, and the fifth is a {@link SecretKind}.
+ * `PROGRAM.secret` holds the generated secret, and stays so that scripts can keep using it.
  *
  * Without Unix sockets and file locks, `PROGRAM-PORT.pid` replaces the life sign and names the process.
  *
@@ -18,11 +19,12 @@ import { networkInterfaces } from "node:os";
 import { join } from "node:path";
 import type { SupplementaryDiscovery } from "../../coordination/seeds/seed_list.ts";
 import { errorCode } from "../../../kit/files/file_system.ts";
-import { hostPort, splitHostPort } from "../../../kit/pure/ip.ts";
+import { hostPort, isLoopbackAddr, splitHostPort } from "../../../kit/pure/ip.ts";
 import { trimOldest } from "../../../kit/pure/trim_oldest.ts";
 import { isAlive, type LifeSignKind, showLife } from "../../../kit/lock/life_sign.ts";
 import { machineProcesses } from "../../../kit/lock/process_table.ts";
 import { ensurePrivate, identifyProgram, type Program } from "./program.ts";
+import { awaitSecret, storeSecret } from "./secret_file.ts";
 
 interface Sign {
   readonly kind: LifeSignKind | "pid";
@@ -36,6 +38,9 @@ interface Entry {
   readonly kind: Sign["kind"] | "port";
 }
 
+/** The origin of a copy's secret. */
+export type SecretKind = "generated" | "given" | "none";
+
 const KINDS: readonly Entry["kind"][] = ["socket", "file", "pid", "port"];
 const MAX_HOSTS = 16;
 const PROBE_TIMEOUT_MS = 3_000;
@@ -47,6 +52,8 @@ export class LocalCopies {
   readonly #program: Program;
   #own: { readonly port: number; readonly sign: Sign } | undefined;
   #host = "";
+  #secretKind: SecretKind = "none";
+  #generatedSecret: string | undefined;
   /** The hosts that running copies have advertised. */
   readonly #hosts = new Set<string>();
   /** Serializes changes of the registration. */
@@ -75,15 +82,53 @@ export class LocalCopies {
     }
   }
 
+  /**
+   * Returns the secret that the copies share, which is `candidate` if they have none yet. It is
+   * `undefined` if the running copies have no secret, since a reload must not lose their data.
+   *
+   * @throws {Error} As {@link awaitSecret}.
+   */
+  async sharedSecret(candidate: string, signal?: AbortSignal): Promise<string | undefined> {
+    const kinds = await Promise.all((await this.#runningPorts()).map(async (port) => {
+      const [, addr = "", , , kind] = await this.#linesOf(this.#program.id, port);
+      // 0.9.0 writes no kind. Its copies advertise loopback unless they have a secret.
+      return kind || (isLoopbackAddr(addr) ? "none" : "given");
+    }));
+    if (kinds.includes("generated")) {
+      this.#generatedSecret = await awaitSecret(this.#secretPath, signal);
+    } else if (!kinds.includes("none")) {
+      this.#generatedSecret = await storeSecret(this.#secretPath, candidate);
+    }
+    return this.#generatedSecret;
+  }
+
+  get #secretPath(): string {
+    return join(this.#program.directory, `${this.#program.id}.secret`);
+  }
+
+  async #runningPorts(): Promise<readonly number[]> {
+    return await livePorts(
+      (await this.#entries()).filter(({ program }) => program === this.#program.id),
+    );
+  }
+
   /** Announces this member. It must hold the port until {@link close} has resolved. */
-  async register(host: string, port: number): Promise<void> {
+  async register(host: string, port: number, secretKind: SecretKind = "none"): Promise<void> {
     this.#host = host;
+    this.#secretKind = secretKind;
     const { directory, id, project, entryFile } = this.#program;
     const pathOf = (kind: string) => join(directory, `${id}-${port}.${kind}`);
     for (const { path } of (await this.#entries()).filter((one) => one.port === port)) {
       await rm(path, { force: true });
     }
-    const lines = [globalThis.process.pid, hostPort(host, port), project, entryFile, ""];
+    const lines = [
+      globalThis.process.pid,
+      hostPort(host, port),
+      project,
+      entryFile,
+      secretKind,
+      "",
+    ];
     await writeFile(pathOf("port"), lines.join("\n"), { mode: 0o600 });
     const sign = await showLife(pathOf) ?? await writePidFile(pathOf("pid"));
     this.#own = { port, sign };
@@ -115,9 +160,8 @@ export class LocalCopies {
       isSupplementary: true,
       discover: async () => {
         await this.#change(() => this.#restore());
-        const own = (await this.#entries()).filter(({ program }) => program === this.#program.id);
         return await Promise.all(
-          (await livePorts(own)).map(async (port) =>
+          (await this.#runningPorts()).map(async (port) =>
             await this.#addressOf(port) ?? hostPort(this.#host, port)
           ),
         );
@@ -173,10 +217,13 @@ export class LocalCopies {
     if (this.#own === undefined) return;
     const { port, sign } = this.#own;
     await ensurePrivate(this.#program.directory);
+    if (this.#generatedSecret !== undefined) {
+      await storeSecret(this.#secretPath, this.#generatedSecret);
+    }
     const files = (await this.#entries()).filter((one) => one.port === port);
     if ([sign.kind, "port"].every((kind) => files.some((one) => one.kind === kind))) return;
     await sign.end().catch(() => {}); // it has ended if the last attempt failed
-    await this.register(this.#host, port);
+    await this.register(this.#host, port, this.#secretKind);
   }
 
   async #entries(): Promise<readonly Entry[]> {

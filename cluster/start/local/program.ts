@@ -3,11 +3,11 @@
  *
  * @module
  */
-import { lstat, mkdir, readlink, realpath } from "node:fs/promises";
+import { lstat, mkdir, realpath } from "node:fs/promises";
 import { createRequire } from "node:module";
-import { tmpdir } from "node:os";
-import { isAbsolute, join } from "node:path";
+import { isAbsolute } from "node:path";
 import { isGranted } from "../../../kit/environment.ts";
+import { isPrivate, privateDirectoryPath } from "../../../kit/files/private_directory.ts";
 import { nodeCrypto } from "../../../kit/node_crypto.ts";
 
 /** A program on this machine. */
@@ -21,27 +21,19 @@ export interface Program {
   readonly directory: string;
 }
 
-const PERMISSIONS: readonly Readonly<Record<string, string>>[] = [
-  { name: "read" },
-  { name: "write" },
-  { name: "env" },
-  {
-    name: "sys",
-    kind: "uid",
-  },
-];
-
 /** @throws {Error} When copies cannot meet. The message completes "copies do not meet, as …". */
 export async function identifyProgram(clusterName: string): Promise<Program> {
-  if (!PERMISSIONS.every(isGranted)) {
+  const directory = privateDirectoryPath();
+  if (directory === undefined || !isGranted({ name: "write" })) {
     throw new Error("Deno lacks --allow-read, --allow-write, --allow-env or --allow-sys=uid");
   }
   const [workingDirectory, entry] = [await realpath("."), await entryFile()];
+  await ensurePrivate(directory);
   return {
     id: idOf([workingDirectory, entry, clusterName]),
     project: idOf([workingDirectory, clusterName]),
     entryFile: entry,
-    directory: await privateDirectory(),
+    directory,
   };
 }
 
@@ -74,24 +66,6 @@ function isCompiled(entry: string): boolean {
 /** Creates the directory if it is missing. @throws {Error} When another user could write to it. */
 export async function ensurePrivate(directory: string): Promise<void> {
   await mkdir(directory, { recursive: true, mode: 0o700 });
-  const uid = userId();
-  const found = await lstat(directory);
-  if (uid === undefined) return; // Windows, where each user has a temporary directory
-  if (!found.isDirectory() || found.uid !== uid || (found.mode & 0o077) !== 0) {
-    throw new Error(`${directory} is not private to this user: remove it, or set TMPDIR`);
-  }
-}
-
-async function privateDirectory(): Promise<string> {
-  // Network namespaces can share the temporary directory, but each has its own ports.
-  const network = isGranted({ name: "ffi" })
-    ? await readlink("/proc/self/ns/net").then((link) => link.replace(/\D/g, ""), () => "")
-    : "";
-  const directory = join(tmpdir(), ["ck-cluster", userId() ?? [], network || []].flat().join("-"));
-  await ensurePrivate(directory);
-  return directory;
-}
-
-function userId(): number | undefined {
-  return globalThis.process.getuid?.() ?? undefined;
+  if (isPrivate(await lstat(directory))) return;
+  throw new Error(`${directory} is not private to this user: remove it, or set TMPDIR`);
 }
