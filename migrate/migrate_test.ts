@@ -260,6 +260,26 @@ describe("MigrationService", needs("net", "read", "env", "sys"), () => {
     assertEquals(await isServed(tls), false);
   });
 
+  it('needs TLS beyond loopback, unless encryption is "off"', async () => {
+    const serve = async (encryption, tls) => {
+      const { a } = await settled(["a"], {
+        secret,
+        encryption,
+        replicas: 1,
+        provide: new Tables(),
+      });
+      // The signal ends a call that passes the check, before it opens the port.
+      const signal = AbortSignal.abort(new Error("passed"));
+      return await serveMigration(a, { listen: "0.0.0.0:0", signal, ...tls && { tls } });
+    };
+    for (const encryption of ["required", "preferred"]) {
+      await assertRejects(() => serve(encryption), TypeError, "CK_ENCRYPTION=off");
+    }
+    for (const [encryption, tls] of [["off"], ["required", testTls()]]) {
+      await assertRejects(() => serve(encryption, tls), Error, "passed");
+    }
+  });
+
   it("runs in the user's own server, and never without a secret", async () => {
     const provide = new Tables();
     const open = await settled(["a"]);

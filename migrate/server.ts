@@ -10,7 +10,7 @@ import { type AddressInfo, createServer, type Server, type Socket } from "node:n
 import { createServer as createTlsServer } from "node:tls";
 import type { Cluster } from "../cluster/cluster.ts";
 import { internalsOf } from "../cluster/member/internals.ts";
-import { hostPort, splitHostPort } from "../kit/pure/ip.ts";
+import { hostPort, isLoopbackAddr, splitHostPort } from "../kit/pure/ip.ts";
 import { misuse } from "../kit/pure/options.ts";
 import { ServerCertificates } from "../transport/tls/credentials.ts";
 import {
@@ -32,7 +32,7 @@ import { assertSupportedRuntime } from "../kit/runtime_version.ts";
 export interface ServeMigrationOptions extends MigrationOptions {
   /** `host:port` or `:port`; 0 takes a free port. Without a host: that of the member's `addr`. @default {":9000"} */
   readonly listen?: string;
-  /** Without TLS the secret and the data are sent in plaintext. @default {undefined} the member's `tls`, if any: callers then show a certificate */
+  /** Required beyond loopback, as calls carry the secret, unless the member's `encryption` is `"off"`. @default {undefined} the member's `tls`, if any: callers then show a certificate */
   readonly tls?: ServerTlsOptions;
   /** Gives up, and closes the port. */
   readonly signal?: AbortSignal;
@@ -64,7 +64,8 @@ const WINDOW_BYTES = 1024 * 1024;
  * assertEquals(cluster.self.services.migration, server.addr);
  * ```
  *
- * @throws {TypeError | RangeError} When the member has no `secret`, there is no `provide`, or an option is wrong.
+ * @throws {TypeError | RangeError} When the member has no `secret`, there is no `provide`, an option is wrong, or `tls` is
+ * missing beyond loopback.
  * @throws {Error} When the member does not run, or the port is taken. Nothing is left open.
  */
 export async function serveMigration(
@@ -77,6 +78,14 @@ export async function serveMigration(
   const [, host, port] = /^\[?(.*?)\]?:(\d{1,5})$/.exec(listen) ?? [];
   if (port === undefined) {
     throw new TypeError(misuse(ACTION, "'listen' must be host:port or :port", listen));
+  }
+  const hostname = host || splitHostPort(cluster.self.addr)!.host;
+  const wanted = hostPort(hostname, Number(port));
+  if (tls === undefined && runtime.options.encryption !== "off" && !isLoopbackAddr(hostname)) {
+    throw new TypeError(
+      `Cannot ${ACTION} as calls to ${wanted} would carry the secret in plaintext: give 'tls', or listen on 127.0.0.1. ` +
+        `On a network that is already encrypted, give the member encryption: "off" or CK_ENCRYPTION=off`,
+    );
   }
   signal?.throwIfAborted();
   const closed = new AbortController();
@@ -94,10 +103,7 @@ export async function serveMigration(
       for (const socket of sockets) socket.destroy();
     });
   try {
-    await once(
-      server.listen(Number(port), host || splitHostPort(cluster.self.addr)!.host),
-      "listening",
-    );
+    await once(server.listen(Number(port), hostname), "listening");
     runtime.watchers.subscribe(() => {}, close);
     signal?.addEventListener("abort", close);
     const bound = server.address() as AddressInfo;
