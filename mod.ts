@@ -69,7 +69,14 @@ export type {
   MembershipChange,
 } from "./cluster/mod.ts";
 export type { ClusterView, Member, Partition, PartitionId } from "./cluster/mod.ts";
-export type { ApiOptions, Held, HookEvent, Hooks, Setting } from "./cluster/mod.ts";
+export type {
+  ApiOptions,
+  Held,
+  HookEvent,
+  Hooks,
+  ReadAccessOptions,
+  Setting,
+} from "./cluster/mod.ts";
 export type { BackupOptions, BackupProgress, CloseOptions, DrainContext } from "./cluster/mod.ts";
 export type { DataEntry, DataLimits, DataProvider } from "./cluster/mod.ts";
 export type {

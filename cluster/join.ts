@@ -5,13 +5,14 @@
  */
 import { Hono } from "hono";
 import { isGranted, memberVariable } from "../kit/environment.ts";
-import { splitHostPort } from "../kit/pure/ip.ts";
+import { isLoopbackAddr, splitHostPort } from "../kit/pure/ip.ts";
 import { assertKnown } from "../kit/pure/options.ts";
 import { KeepAlive } from "../kit/keep_alive.ts";
 import type { DirectStreams } from "../transport/direct/direct_streams.ts";
 import { reachableAt } from "./coordination/environment.ts";
 import type { Cluster } from "./cluster.ts";
 import { backendOf } from "./coordination/coordination.ts";
+import { trustLocalCallers } from "./http/read_access.ts";
 import { type ClusterOptions, MEMBER_OPTIONS, resolveOptions } from "./options.ts";
 import { joinPlaces } from "./start/options/misplaced_options.ts";
 import { fail, seedsOf } from "./start/options/option_checks.ts";
@@ -202,7 +203,8 @@ export async function listenAndJoin(
     }, { onClosed, direct: port.direct, keepAlive, route: copies && routeOf(copies, member) });
     const app = new Hono();
     app.route("/", cluster.routes());
-    app.route("/cluster", cluster.api());
+    if (isLoopbackAddr(port.server.addr)) app.use(trustLocalCallers);
+    app.route("/cluster", cluster.api({ token: true }));
     app.get("/", (c) => c.redirect("./cluster"));
     app.route("/", cluster.metricsRoutes());
     port.serve((request, env) => app.fetch(request, env as object));

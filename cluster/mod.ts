@@ -24,7 +24,7 @@ export {
 } from "./coordination/memory/memory.ts";
 export type { HookEvent, Hooks } from "./hooks.ts";
 export type { DataEntry, DataLimits, DataProvider } from "./member/handoff/provider.ts";
-export type { ApiOptions } from "./http/limits.ts";
+export type { ApiOptions, ReadAccessOptions } from "./http/limits.ts";
 export type { BackupOptions, BackupProgress } from "./member/backup/types.ts";
 export type { Setting } from "./setting.ts";
 export type {

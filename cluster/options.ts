@@ -29,6 +29,7 @@ import {
   text,
 } from "./start/options/option_checks.ts";
 import { mountedPlaces } from "./start/options/misplaced_options.ts";
+import { openStatusOf } from "./start/options/open_status.ts";
 import { secretOptionsOf } from "./start/options/secret_options.ts";
 import type { MemberOptions, ResolvedOptions } from "./member/resolved_options.ts";
 import { MAX_PROTOCOL, MIN_PROTOCOL } from "./coordination/core/levels.ts";
@@ -126,6 +127,13 @@ export interface ClusterOptions extends MemberOptions {
   readonly acceptedSecrets?: readonly string[];
   /** The use of `secret` for encryption. @default {CK_ENCRYPTION} or `"preferred"` */
   readonly encryption?: Encryption;
+  /**
+   * Whether everyone who reaches the port may read the status, the dashboard and the metrics, which show the names of stores,
+   * queues and jobs. Otherwise they need the read-only token that `ck-cluster token` prints, except on loopback.
+   *
+   * @default {CK_OPEN_STATUS} or false; true with `secret: false`
+   */
+  readonly openStatus?: boolean;
   /** TLS between members. It is mutual with `Cluster.join()`; a mounted member also needs `secret`, unless its server verifies clients. */
   readonly tls?: ClientTlsOptions;
   /** The log destination; `false` disables logging. @default {logtape()} and warnings on the console while LogTape is not configured */
@@ -162,6 +170,7 @@ export const MEMBER_OPTIONS: { readonly [Option in keyof Required<ClusterOptions
   secret: true,
   acceptedSecrets: true,
   encryption: true,
+  openStatus: true,
   tls: true,
   logger: true,
   registry: true,
@@ -268,6 +277,7 @@ export function resolveOptions(options: ClusterOptions): ResolvedOptions {
   if (new TextEncoder().encode(name).length > 200) {
     fail("name", "must be at most 200 bytes of UTF-8", name);
   }
+  const secrets = secretOptionsOf(options);
   return {
     name,
     clusterName: clusterName ?? "default",
@@ -301,7 +311,8 @@ export function resolveOptions(options: ClusterOptions): ResolvedOptions {
     hooks,
     listeners: listenersOf(options),
     provide,
-    ...secretOptionsOf(options),
+    ...secrets,
+    openStatus: openStatusOf(options.openStatus, secrets.isOpen),
     tls,
     logger: loggerOf(logger, isSimulated),
     registry: options.registry,

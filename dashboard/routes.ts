@@ -7,6 +7,12 @@ import { type Context, Hono } from "hono";
 import type { Dashboard } from "./dashboard.ts";
 import { routePattern } from "./matched_routes.ts";
 
+/** Returns the response for a request that may not read, and `undefined` for one that may. */
+export type ReadGuard = (c: Context) => Response | undefined;
+
+/** The guard of routes that everyone may read. */
+export const admitAll: ReadGuard = () => undefined;
+
 /** Whether a request names a type, and does not rule it out with `q=0`. */
 function accepts(c: Context, type: string): boolean {
   return (c.req.header("accept") ?? "").toLowerCase().replaceAll(" ", "").split(",")
@@ -17,15 +23,21 @@ function accepts(c: Context, type: string): boolean {
  * `/status`, and the page at `/` for requests that accept HTML; other requests for `/` go on to the routes that are added later.
  *
  * @param load Gives the same one each time.
+ * @param guard Covers the page and the status, but not the page's assets.
  */
-export function pageRoutes(load: () => Promise<Dashboard>): Hono {
+export function pageRoutes(
+  load: () => Promise<Dashboard>,
+  guard: ReadGuard = admitAll,
+): Hono {
   const app = new Hono();
   const root = async (c: Context, next: () => Promise<void>) => {
     const name = c.req.query("ck-asset");
     const asset = name && (await load()).asset(name);
     if (asset) return asset;
-    if (accepts(c, "text/html")) return await (await load()).page(new URL(c.req.url).search);
-    if (accepts(c, "text/event-stream")) return (await load()).pageStream();
+    if (accepts(c, "text/html")) {
+      return guard(c) ?? await (await load()).page(new URL(c.req.url).search);
+    }
+    if (accepts(c, "text/event-stream")) return guard(c) ?? (await load()).pageStream();
     await next();
     c.header("vary", "accept", { append: true });
   };
@@ -38,6 +50,8 @@ export function pageRoutes(load: () => Promise<Dashboard>): Hono {
     return isRoot ? root(c, next) : next();
   });
   app.get("/status", async (c) => {
+    const refusal = guard(c);
+    if (refusal !== undefined) return refusal;
     const dashboard = await load();
     return accepts(c, "text/event-stream") ? dashboard.statusStream() : await dashboard.status();
   });

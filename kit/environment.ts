@@ -33,6 +33,7 @@ export type MemberVariable =
   | "CK_MIN_CLUSTER_SIZE"
   | "CK_SECRET"
   | "CK_ACCEPTED_SECRETS"
+  | "CK_OPEN_STATUS"
   | "CK_ENCRYPTION";
 
 interface DenoPermissions {

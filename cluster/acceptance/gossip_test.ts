@@ -84,7 +84,10 @@ describe("gossip() over HTTP/2", needs("net", "read", "env", "sys"), () => {
     const ids = (one: Cluster) => one.partitions.map(({ leader }) => leader!.name);
     assertEquals([ids(a), ids(b)], [ids(c), ids(c)]);
     const { id } = a.partitions.find(({ leader }) => leader!.name === "c")!;
-    const response = await a.forward(id, new Request("http://x/cluster/health/detailed"));
+    const request = (init) => new Request("http://localhost/cluster/health/detailed", init);
+    const refused = await a.forward(id, request({}));
+    assertEquals([refused.status, (await refused.json()).node_name], [401, undefined]);
+    const response = await a.forward(id, request({ headers: { authorization: "Bearer one" } }));
     assertEquals((await response.json()).node_name, "c");
     const metrics = await (await a.metricsRoutes().request("/metrics")).text();
     assertMatch(metrics, /clusterkit_nodes_total 3/);

@@ -10,7 +10,9 @@ import { ADMIN_OPERATIONS } from "../member/operator/admin_operations.ts";
 import { type ApiOptions, limitsOf } from "./limits.ts";
 import type { MonitoringContext } from "../member/monitoring/monitoring_context.ts";
 import { handleAdminRequest } from "./admin.ts";
-import { notJoined, type Read, READS } from "./reads.ts";
+import { admitAll } from "../../dashboard/routes.ts";
+import { readGuard } from "./read_access.ts";
+import { notJoined, probes, type Read, READS, ROUTING_READS } from "./reads.ts";
 import { WatchStreams } from "./streams.ts";
 import { addNotFound } from "./not_found.ts";
 
@@ -22,7 +24,11 @@ export function apiRoutes(context: MonitoringContext, options: ApiOptions): Hono
   if (limits.details && !hasSecret) {
     context.options.logger.warn("the dashboard shows no details, as the cluster has no 'secret'");
   }
-  mountStatus(app, cluster, limits.details && hasSecret);
+  const details = limits.details && hasSecret;
+  // `openStatus` does not publish the details that the application has put behind the token.
+  const isOpen = !limits.token || (context.options.openStatus && !details);
+  const guard = isOpen ? admitAll : readGuard(context.options);
+  mountStatus(app, cluster, { details, guard });
   const route = (path: string, methods: readonly string[], handler: Read) => {
     const allow = methods.join(", ");
     app.all(path, async (c) => {
@@ -35,8 +41,16 @@ export function apiRoutes(context: MonitoringContext, options: ApiOptions): Hono
       return response;
     });
   };
-  for (const [path, read] of Object.entries({ ...READS, ...forClients(limits.maxStreams) })) {
-    route(path, ["GET", "HEAD"], read);
+  const stream = streamReads(limits.maxStreams);
+  const open = {
+    ...probes((c) => guard(c) === undefined),
+    ...ROUTING_READS,
+    "/v1/topology": stream("topology"),
+    "/v1/watch": stream("watch"),
+  };
+  for (const [path, read] of Object.entries(open)) route(path, ["GET", "HEAD"], read);
+  for (const [path, read] of Object.entries({ ...READS, "/v1/events": stream("events") })) {
+    route(path, ["GET", "HEAD"], (c) => guard(c) ?? read(c, context));
   }
   for (const [path, operation] of Object.entries(ADMIN_OPERATIONS)) {
     route(path, ["POST"], (c) => handleAdminRequest(c, operation, context, limits));
@@ -49,17 +63,12 @@ export function apiRoutes(context: MonitoringContext, options: ApiOptions): Hono
   return addNotFound(app, counts);
 }
 
-/** The routes for clients. */
-function forClients(maxStreams: number): Readonly<Record<string, Read>> {
+/** Makes the handlers that share one set of streams. */
+function streamReads(maxStreams: number): (name: "topology" | "watch" | "events") => Read {
   let streams: WatchStreams | undefined;
-  const read = (name: "topology" | "watch" | "events"): Read => async (c, context) => {
+  return (name) => async (c, context) => {
     if (context.cluster.partitions.length === 0) return notJoined(c);
     streams ??= new WatchStreams(context, maxStreams);
     return await streams[name](c);
-  };
-  return {
-    "/v1/topology": read("topology"),
-    "/v1/watch": read("watch"),
-    "/v1/events": read("events"),
   };
 }

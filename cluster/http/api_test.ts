@@ -11,7 +11,7 @@ import { memory } from "../coordination/memory/memory.ts";
 import { queue } from "../services/messaging.ts";
 import { settled } from "./_harness.ts";
 import { ADMIN_OPERATIONS } from "../member/operator/admin_operations.ts";
-import { READS } from "./reads.ts";
+import { READS, ROUTING_READS } from "./reads.ts";
 
 const secret = "wonder";
 const two = () => settled(["a", "<b>"], { hash: "md5", secret });
@@ -23,6 +23,8 @@ async function ask(api: Hono, path: string, init?: RequestInit) {
   if (text !== "") assert(headers.get("content-type")!.startsWith("application/json"), path);
   return { status, headers, body: text && JSON.parse(text) };
 }
+
+const READ_PATHS = ["/health", "/ready", ...Object.keys({ ...ROUTING_READS, ...READS })];
 
 function order(body: unknown, bearer = secret): RequestInit {
   const isRaw = typeof body === "string" || body instanceof ReadableStream;
@@ -76,7 +78,7 @@ describe("cluster.api()", () => {
       "/c/own",
       (c) => c.json("own", 404),
     );
-    for (const path of Object.keys(READS).map((path) => `/c${path}`.replace(/\/$/, ""))) {
+    for (const path of READ_PATHS.map((path) => `/c${path}`.replace(/\/$/, ""))) {
       assertEquals((await ask(app, `${path}?key=x`)).body.epoch, a.version, path);
       const { status, headers } = await ask(app, path, { method: "DELETE" });
       assertEquals([status, headers.get("allow")], [405, "GET, HEAD"]);
@@ -212,7 +214,7 @@ describe("cluster.api()", () => {
     }
     const text = fc.oneof(fc.string(), fc.string({ unit: "binary" }), fc.integer().map(String));
     await fc.assert(
-      fc.property(fc.constantFrom(...Object.keys(READS)), text, async (path, one) => {
+      fc.property(fc.constantFrom(...READ_PATHS), text, async (path, one) => {
         assert(
           [200, 400].includes(
             (await ask(api, `${path}?key=%${one}&limit=${one}&offset=${one}`)).status,

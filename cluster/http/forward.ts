@@ -21,7 +21,7 @@ import {
 } from "../member/routing/retry.ts";
 
 /** Marks a request that was already forwarded. */
-const FORWARDED_HEADER = "x-cluster-forwarded";
+export const FORWARDED_HEADER = "x-cluster-forwarded";
 
 /** What {@link forwarded} needs. */
 export interface ForwardOptions {

@@ -15,7 +15,9 @@ import { apiRoutes } from "./api.ts";
 import { clusterMetrics, registerTables } from "../member/monitoring/metrics/cluster_metrics.ts";
 import { ClusterCounts } from "../member/monitoring/counts.ts";
 import { metricsJson } from "../member/monitoring/documents.ts";
-import type { ApiOptions } from "./limits.ts";
+import { type ApiOptions, needsToken, type ReadAccessOptions } from "./limits.ts";
+import { admitAll } from "../../dashboard/routes.ts";
+import { readGuard } from "./read_access.ts";
 import type { MonitoringContext } from "../member/monitoring/monitoring_context.ts";
 import type { Engine } from "../coordination/engine.ts";
 import { forwarded } from "./forward.ts";
@@ -62,10 +64,14 @@ export class MemberHttp {
   }
 
   /** See `Cluster.metricsRoutes()`. */
-  metricsRoutes(): Hono {
+  metricsRoutes(access: ReadAccessOptions = {}): Hono {
+    const { options } = this.#context;
+    const guard = needsToken(access) && !options.openStatus ? readGuard(options) : admitAll;
     const allow = "GET, HEAD";
     return new App()
       .get("/metrics", async (c, next) => {
+        const refusal = guard(c);
+        if (refusal !== undefined) return refusal;
         c.header("vary", "accept");
         if (!c.req.header("accept")?.startsWith("application/json")) return await next();
         return c.json(metricsJson(this.#context));

@@ -19,14 +19,29 @@ import type { MonitoringContext } from "../member/monitoring/monitoring_context.
 /** Handles one route. */
 export type Read = (c: Context, context: MonitoringContext) => Response | Promise<Response>;
 
-/** The handlers by path. */
-export const READS: Readonly<Record<string, Read>> = {
+type Shown = (reasons: readonly string[]) => readonly string[];
+
+const WITHHELD = "the reasons need the read-only token: see 'ck-cluster status'";
+
+/** The routing view of the Go ClusterKit's clients, by path. It shows what `/v1/topology` does. */
+export const ROUTING_READS: Readonly<Record<string, Read>> = {
   "/": document,
   "/cluster": document,
-  "/health": liveness,
+};
+
+/** The probes by path. Only a caller that may read gets the reasons, which can name the application's data. */
+export function probes(mayRead: (c: Context) => boolean): Readonly<Record<string, Read>> {
+  const shown = (c: Context) => (reasons: readonly string[]) => mayRead(c) ? reasons : [WITHHELD];
+  return {
+    "/health": (c, context) => liveness(c, context, shown(c)),
+    "/ready": (c, context) => ready(c, context, shown(c)),
+  };
+}
+
+/** The other handlers by path. */
+export const READS: Readonly<Record<string, Read>> = {
   "/health/detailed": (c, context) =>
     c.json(healthJson(context), context.cluster.health.status === "critical" ? 503 : 200),
-  "/ready": ready,
   "/nodes": nodes,
   "/partitions": (c, { cluster: { partitions, version } }) =>
     tagged(c, version, () => ({
@@ -67,16 +82,19 @@ function tagged(c: Context, version: number, body: () => object): Response {
 }
 
 /** Independent of the other members, since a restart fixes no outage. */
-function liveness(c: Context, { cluster, runtime }: MonitoringContext): Response {
+function liveness(c: Context, { cluster, runtime }: MonitoringContext, shown: Shown): Response {
   const failure = runtime()?.failure;
+  const message = failure === undefined ? "healthy" : shown([failure])[0];
   return c.json(
-    { success: failure === undefined, message: failure ?? "healthy", epoch: cluster.version },
+    { success: failure === undefined, message, epoch: cluster.version },
     failure === undefined ? 200 : 503,
   );
 }
 
-function ready(c: Context, context: MonitoringContext): Response {
-  const { ready, reasons } = context.cluster.health;
+function ready(c: Context, context: MonitoringContext, shown: Shown): Response {
+  const { health } = context.cluster;
+  const { ready } = health;
+  const reasons = ready ? [] : shown(health.reasons);
   const { members, partitions, version } = countedView(context);
   return c.json({
     epoch: version,

@@ -53,6 +53,7 @@ export interface ResolvedOptions {
   readonly isOpen: boolean;
   readonly acceptedSecrets: readonly string[];
   readonly encryption: Encryption;
+  readonly openStatus: boolean;
   readonly tls: ClientTlsOptions | undefined;
   readonly logger: Logger;
   readonly registry: Registry | undefined;

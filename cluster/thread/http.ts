@@ -9,15 +9,20 @@ import type { CallOptions } from "../../kit/calls.ts";
 import { untilAborted } from "../../kit/scheduling/clock_waits.ts";
 import { trimOldest } from "../../kit/pure/trim_oldest.ts";
 import { StoppedError } from "../../kit/stopped_error.ts";
-import type { ApiOptions } from "../http/limits.ts";
+import type { ApiOptions, ReadAccessOptions } from "../http/limits.ts";
+import { type Caller, callerOf, knownCallers } from "../http/read_access.ts";
 import { type Emit, emitAll, emitted } from "./bridge/streams.ts";
 
 /** A mount path may have parameters, and so any number of values. */
 const MAX_MOUNTS = 64;
 
+/** The engine's routes, with their options. */
+export type RelayedRoutes = { readonly api: ApiOptions } | { readonly metrics: ReadAccessOptions };
+
 interface RequestHead {
-  /** `undefined` for the metrics. */
-  readonly api: ApiOptions | undefined;
+  readonly target: RelayedRoutes;
+  /** Only the application's thread has the connection. */
+  readonly caller: Caller;
   readonly base: string;
   readonly url: string;
   readonly method: string;
@@ -40,20 +45,20 @@ export type RelayedFetch = (
 ) => AsyncGenerator<ResponseHead | Uint8Array>;
 
 /** The engine's side. */
-export function serveRelayed(routesOf: (api: ApiOptions | undefined) => Hono): RelayedFetch {
+export function serveRelayed(routesOf: (target: RelayedRoutes) => Hono): RelayedFetch {
   const routes = new Map<string, Hono>();
   const mounts = new Map<string, Hono>();
   const cached = (cache: Map<string, Hono>, key: string, create: () => Hono): Hono => {
     if (!cache.has(key)) trimOldest(cache.set(key, create()), MAX_MOUNTS);
     return cache.get(key)!;
   };
-  return async function* ({ api, base, url, method, headers }, body, { signal }) {
-    const key = JSON.stringify([api]);
+  return async function* ({ target, caller, base, url, method, headers }, body, { signal }) {
+    const key = JSON.stringify(target);
     const app = cached(
       mounts,
       key + base,
       () =>
-        new Hono().route(base, cached(routes, key, () => routesOf(api))).all(
+        new Hono().route(base, cached(routes, key, () => routesOf(target))).all(
           "*",
           (c) => c.body(null, 421),
         ),
@@ -65,7 +70,9 @@ export function serveRelayed(routesOf: (api: ApiOptions | undefined) => Hono): R
       body: body ? streamOf(emitted(body)) : null,
       duplex: "half",
     };
-    const response = await app.fetch(new Request(url, init));
+    const request = new Request(url, init);
+    knownCallers.set(request, caller);
+    const response = await app.fetch(request);
     if (response.status === 421) return;
     const reader = response.body?.getReader();
     const cancel = (): void => void reader?.cancel().catch(() => {});
@@ -86,14 +93,15 @@ export function serveRelayed(routesOf: (api: ApiOptions | undefined) => Hono): R
 /** The application's side. A request that the engine has no route for goes on to the later ones. */
 export function relayedRoutes(
   fetch: RelayedFetch,
-  api: ApiOptions | undefined,
+  target: RelayedRoutes,
 ): Hono {
-  const path = api === undefined ? "/metrics" : "/*";
+  const path = "api" in target ? "/*" : "/metrics";
   return new Hono().all(path, async (c, next) => {
     const { url, method, headers, body } = c.req.raw;
 
     const head = {
-      api,
+      target,
+      caller: callerOf(c),
       base: routePattern(c).slice(0, -path.length) || "/",
       url,
       method,

@@ -127,6 +127,7 @@ function configOf(
         secret: resolved.isOpen ? false : secret,
         acceptedSecrets,
         encryption,
+        openStatus: resolved.openStatus,
       },
       ...(hash !== undefined && { hash }),
       ...(minClusterSize !== undefined && { minClusterSize }),

@@ -70,7 +70,8 @@ export class RouteGuard {
   }
 }
 
-function hasVerifiedClient(request: Request, env: unknown): boolean {
+/** Whether the server has verified the caller's certificate. */
+export function hasVerifiedClient(request: Request, env: unknown): boolean {
   if (verifiedRequests.has(request)) return true;
   const socket = isNodeEnv(env) ? env.incoming.socket as TLSSocket | undefined : undefined;
   // On Node 26.0.0, `authorized` is true for a resumed session without a certificate.
@@ -78,7 +79,7 @@ function hasVerifiedClient(request: Request, env: unknown): boolean {
 }
 
 /** A default nginx shows only by `connection: close`, and a default HAProxy by the public host. */
-function isLocalRequest(request: Request, env: unknown): boolean {
+export function isLocalRequest(request: Request, env: unknown): boolean {
   const from = remoteAddrOf(request, env);
   return (from === "unknown" || isLoopbackAddr(from)) && !isFromOutside(request) &&
     request.headers.get("connection") !== "close" &&

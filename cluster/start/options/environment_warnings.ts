@@ -51,6 +51,7 @@ function warnAboutTypos(options: ResolvedOptions, seeds: readonly string[]): voi
     CK_DIR: backendOf(options.coordination)!.dir !== undefined,
     CK_SEEDS: seeds.length > 0,
     CK_MIN_CLUSTER_SIZE: options.minClusterSize !== undefined,
+    CK_OPEN_STATUS: options.openStatus,
     CK_SECRET: options.secret !== undefined,
     CK_ACCEPTED_SECRETS: options.acceptedSecrets.length > 0,
     CK_ENCRYPTION: options.encryption !== "preferred",

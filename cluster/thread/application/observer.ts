@@ -4,7 +4,12 @@ import { keepAliveDuring } from "../../../kit/keep_alive.ts";
 import type { OwnRegistry } from "../../../metrics/_own_registry.ts";
 import type { ClusterAdmin } from "../../member/cluster_access.ts";
 import { ClusterCounts } from "../../member/monitoring/counts.ts";
-import { type ApiOptions, limitsOf } from "../../http/limits.ts";
+import {
+  type ApiOptions,
+  limitsOf,
+  needsToken,
+  type ReadAccessOptions,
+} from "../../http/limits.ts";
 import { forward } from "../../http/member_http.ts";
 import { addListeners } from "../../member_lifecycle.ts";
 import type { ClusterEvent } from "../../member/monitoring/event_map.ts";
@@ -73,11 +78,11 @@ export class Observer {
 
   api(options: ApiOptions): Hono {
     limitsOf(options);
-    return addNotFound(relayedRoutes(this.#fetch, { ...options }), this.counts);
+    return addNotFound(relayedRoutes(this.#fetch, { api: { ...options } }), this.counts);
   }
 
-  metricsRoutes(): Hono {
-    return relayedRoutes(this.#fetch, undefined);
+  metricsRoutes(access: ReadAccessOptions = {}): Hono {
+    return relayedRoutes(this.#fetch, { metrics: { token: needsToken(access) } });
   }
 
   forward(of: Parameters<ClusterAdmin["leader"]>[0], request: Request): Promise<Response> {

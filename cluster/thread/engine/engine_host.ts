@@ -57,9 +57,10 @@ export interface EngineHostOptions {
 /** Owns the member on the engine's thread, and serves the application's calls to it. */
 export class EngineHost implements Control {
   readonly bridge: Bridge;
-  readonly fetch: RelayedFetch = serveRelayed((api) =>
-    api ? this.#lifecycle.http.api(api) : this.#lifecycle.http.metricsRoutes()
-  );
+  readonly fetch: RelayedFetch = serveRelayed((target) => {
+    const { http } = this.#lifecycle;
+    return "api" in target ? http.api(target.api) : http.metricsRoutes(target.metrics);
+  });
   /** The member, from {@link start} on. */
   cluster: object | undefined;
   readonly #options: EngineHostOptions;

@@ -1,0 +1,63 @@
+/**
+ * Access to the status, the dashboard and the metrics.
+ *
+ * @module
+ */
+import type { Context, MiddlewareHandler } from "hono";
+import type { ReadGuard } from "../../dashboard/routes.ts";
+import { readOnlyToken } from "../../transport/secure/keys.ts";
+import { hasVerifiedClient, isLocalRequest } from "../../transport/secure/route_guard.ts";
+import type { ResolvedOptions } from "../member/resolved_options.ts";
+import { isAcceptedSecret, passwordOf, sameText } from "./bearer.ts";
+import { FORWARDED_HEADER } from "./forward.ts";
+
+/** The caller, as its connection shows it. A `trusted` one needs no token. */
+export type Caller = "trusted" | "local" | "remote";
+
+/** The callers that were identified earlier: by the member's own port, or on the application's thread. */
+export const knownCallers: WeakMap<Request, Caller> = new WeakMap();
+
+const OPEN_REMEDY = "To let everyone read, set openStatus: true or CK_OPEN_STATUS=true";
+const NEEDS_TOKEN =
+  `this needs the cluster's read-only token, which 'ck-cluster token' prints: give it as the password, or as 'authorization: Bearer …'. ${OPEN_REMEDY}`;
+const NEEDS_LOCAL =
+  `this member has no 'secret', so it shows this only to a verified certificate or, without 'tls', to a request for localhost that has no sign of a proxy, such as 'connection: close'. ${OPEN_REMEDY}`;
+const CHALLENGE = 'Basic realm="ck-cluster token", charset="UTF-8"';
+
+/** Identifies the caller of a request. */
+export function callerOf({ req: { raw }, env }: Context): Caller {
+  // The address and the certificate are then those of the member that forwards.
+  if (raw.headers.has(FORWARDED_HEADER)) return "remote";
+  return knownCallers.get(raw) ??
+    (hasVerifiedClient(raw, env) ? "trusted" : isLocalRequest(raw, env) ? "local" : "remote");
+}
+
+/** For a port that is bound to loopback. A mounted member cannot know where its server listens. */
+export const trustLocalCallers: MiddlewareHandler = (c, next) => {
+  if (callerOf(c) === "local") knownCallers.set(c.req.raw, "trusted");
+  return next();
+};
+
+/** Admits an accepted secret, its read-only token, or a trusted caller. */
+export function readGuard(
+  options: Pick<ResolvedOptions, "secret" | "acceptedSecrets" | "tls">,
+): ReadGuard {
+  const { secret, acceptedSecrets, tls } = options;
+  const headers = { "cache-control": "no-store" };
+  let tokens: readonly string[] | undefined;
+  return (c) => {
+    const caller = callerOf(c);
+    if (caller === "trusted") return undefined;
+    if (secret === undefined) {
+      // Such a member runs only on loopback, and has no token.
+      if (caller === "local" && tls === undefined) return undefined;
+      return c.json({ error: NEEDS_LOCAL }, 403, headers);
+    }
+    const given = passwordOf(c.req.header("authorization"));
+    tokens ??= [secret, ...acceptedSecrets].map(readOnlyToken);
+    if (tokens.some((token) => sameText(given, token)) || isAcceptedSecret(given, options)) {
+      return undefined;
+    }
+    return c.json({ error: NEEDS_TOKEN }, 401, { ...headers, "www-authenticate": CHALLENGE });
+  };
+}
