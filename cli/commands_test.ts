@@ -11,23 +11,18 @@ import type { Status } from "../dashboard/status.ts";
 import { needs } from "../tests/_needs.ts";
 import { listen, type ListenOptions } from "../transport/server/listen.ts";
 import { exits, program, startCommand } from "./_harness.ts";
-import type { Encryption } from "../kit/secrets.ts";
 
 const secret = "for this test";
 const ODD = "c $(echo x):1";
 
 /** Three members in virtual time, so that their health does not depend on the machine's load; the first has its API on a port. */
-async function served(
-  options: Pick<ListenOptions, "tls"> = {},
-  encryption: Encryption = "preferred",
-) {
+async function served(options: Pick<ListenOptions, "tls"> = {}) {
   const coordination = memory();
   const join = (name: string) =>
     Cluster.join({
       name,
       coordination,
       secret,
-      encryption,
       partitions: 12,
       replicas: 2,
       hash: "md5",
@@ -108,7 +103,6 @@ describe("commands as processes", PROCESSES, () => {
     ]);
     assertStringIncludes(plan.out, "8 replicas would move");
     assertStringIncludes(unknown.err, "there are a, b");
-    assertStringIncludes(denied.err, "The secret is sent over HTTP");
     assertEquals([held(), denied.err.trimEnd().split("\n").at(-1)], [
       8,
       `ck-cluster: http://${place.addr}/guarded has another secret`,
@@ -119,14 +113,6 @@ describe("commands as processes", PROCESSES, () => {
     writeFileSync(`${place.cwd}/secret`, `\ufeff${secret}\r\n`);
     await exits(0, ["drain", ODD, "--secret-file", "secret"], { ...place, env });
     assertEquals(held(), 0);
-  });
-
-  it("never sends the secret over HTTP if it or the cluster requires encryption", async () => {
-    for (const [own, cluster] of [["required", "preferred"], ["preferred", "required"]] as const) {
-      await using place = await served({}, cluster);
-      const { err } = await exits(6, ["drain", "b", "--encryption", own], place);
-      assertStringIncludes(err, "the secret is not sent over HTTP");
-    }
   });
 
   it("distinguishes wrong usage from a wrong address", async () => {

@@ -26,7 +26,7 @@ export const OPTIONS: Readonly<Record<string, Option>> = {
     value: "PATH",
     help: "holds the secret (default CK_SECRET, or that of up)",
   },
-  encryption: { value: "MODE", help: "preferred, required or off (default CK_ENCRYPTION)" },
+  encryption: { value: "MODE", help: "required, preferred or off (default CK_ENCRYPTION)" },
   members: { value: "N", help: "how many, 1 to 26 (default 3)" },
   port: { value: "N", help: "of the first, the others follow; 0: free ones (default 7946)" },
   "app-port": { value: "N", help: "the PORT of the first copy (default: free ones from 3000)" },
@@ -52,8 +52,8 @@ export interface Command {
   readonly options: readonly string[];
 }
 
-const REMOTE_OPTIONS = ["url", "json", "timeout", "dir", "ca", "cert", "key"];
-const SECRET_OPTIONS = ["secret-file", "encryption", ...REMOTE_OPTIONS];
+const REMOTE_OPTIONS = ["secret-file", "url", "json", "timeout", "dir", "ca", "cert", "key"];
+const SECRET_OPTIONS = ["encryption", ...REMOTE_OPTIONS];
 
 /** By name, in the order of the help. */
 const DEFINITIONS = {
@@ -155,6 +155,10 @@ const DEFINITIONS = {
     help: "continue without members that are permanently lost",
     options: ["yes", ...SECRET_OPTIONS],
   },
+  token: {
+    help: "print the read-only token for the dashboard, the status and the metrics",
+    options: ["secret-file", "dir", "json"],
+  },
   completion: {
     help: "print the completion script for bash, zsh or fish",
     argument: "SHELL",
@@ -192,7 +196,7 @@ export function helpOf(name = ""): readonly string[] {
     "",
     "Commands ask --url, else CLUSTER_URL, else the members of up, else 127.0.0.1:7946.",
     "The secret is in --secret-file, else CK_SECRET, else CLUSTER_SECRET, else that of up.",
-    "CK_ENCRYPTION=required refuses to send anything unencrypted that needs the secret.",
+    "The secret itself is sent only to loopback or over TLS. Reads send its read-only token.",
     "up reads CK_CLUSTER_NAME and CK_DIR.",
     "NO_COLOR or TERM=dumb disables colour, and FORCE_COLOR forces it.",
     "Exit codes: 0 done, 1 failed, 2 usage, 3 unreachable, 4 degraded, 5 critical, 6 denied.",

@@ -39,6 +39,7 @@ export async function exchange(url: string, options: ExchangeOptions): Promise<J
     method: body === undefined ? "GET" : "POST",
     headers: {
       accept: "application/json",
+      connection: "keep-alive", // members take `close` for the sign of a proxy
       ...(body !== undefined && { "content-type": "application/json" }),
       ...(authorization !== undefined && { authorization }),
     },

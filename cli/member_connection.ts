@@ -149,27 +149,30 @@ export class Operator {
     return (await Array.fromAsync(this.results<T>(request)))[0]!;
   }
 
-  /** Executes an admin operation. Where there is no handshake, as at an `api()` without `routes()`, it sends the secret over HTTP, unless encryption is required. */
+  /**
+   * Executes an admin operation. Where there is no handshake, as at an `api()` without `routes()`, it posts the secret to
+   * loopback or over TLS, and otherwise connects to that member's own port.
+   */
   async executeOrPost(path: string, body: object): Promise<void> {
+    const request = { type: "admin", path, body } as const;
     try {
-      await this.result({ type: "admin", path, body });
+      await this.result(request);
     } catch (error) {
       if (!(error instanceof NoHandshake)) throw error;
-      const { addr } = this.#remote.endpoint;
-      const { members } = await this.#remote.status();
+      const remote = this.#remote;
+      const { addr } = remote.endpoint;
+      const { members, self } = await remote.status();
       // A member's own port has a handshake, unless it says otherwise: this failure was the network's.
-      if (error.outcome === "unreachable" && this.#remote.hasDefaultPath) {
+      if (error.outcome === "unreachable" && remote.hasDefaultPath) {
         if (members.some((member) => member.addr === addr)) throw error;
       }
-      const modes = [this.#remote.encryption, ...members.map(({ says }) => says?.encryption)];
-      if (modes.includes("required")) {
-        throw new Failure(
-          "denied",
-          `the secret is not sent over HTTP, as encryption is required, and ${error.message}`,
-        );
-      }
-      note([`The secret is sent over HTTP, as ${addr} offers no handshake for this command.`]);
-      await this.#remote.execute(path, body, this.#options);
+      if (remote.isPrivate) return await remote.execute(path, body, this.#options);
+      const own = members.find(({ name }) => name === self)?.addr ?? addr;
+      await new Operator(remote.at(own), this.#options).result(request).catch((error) => {
+        if (!(error instanceof NoHandshake)) throw error;
+        const why = `the secret is not sent to ${addr} over plain HTTP, and ${error.message}`;
+        throw new Failure("denied", why);
+      });
     }
   }
 }

@@ -9,10 +9,12 @@ import { unescape } from "node:querystring";
 import { setTimeout as pause } from "node:timers/promises";
 import type { MemberStatus, Status } from "../dashboard/status.ts";
 import { Failure } from "./failure.ts";
-import { addressesOf, readTextFile } from "./state_dir.ts";
+import { addressesOf, hasSecret, readTextFile, secretOf } from "./state_dir.ts";
 import { exchange, type ExchangeOptions, type JsonResponse } from "./http.ts";
 import type { Invocation } from "./invocation.ts";
 import { urlOf } from "./member_url.ts";
+import { isLoopbackAddr } from "../kit/pure/ip.ts";
+import { readOnlyToken } from "../transport/secure/keys.ts";
 import { type Encryption, isEncryption } from "../kit/secrets.ts";
 
 /** The timeout of a read, after which the next member is tried. */
@@ -32,13 +34,15 @@ export class Remote {
   readonly #invocation: Invocation;
   readonly #tls: ExchangeOptions["tls"];
   readonly #closed = new AbortController();
+  /** The read-only token, if the secret is known. */
+  readonly #token: string | undefined;
   #urls: readonly URL[];
 
   /** @throws {Failure} When an address or a file is invalid. */
   constructor(invocation: Invocation, addresses: readonly string[] = addressesOf(invocation)) {
     this.#invocation = invocation;
     const encryption = invocation.all("encryption").at(-1) ??
-      (process.env.CK_ENCRYPTION || "preferred");
+      (process.env.CK_ENCRYPTION || "required");
     if (!isEncryption(encryption)) {
       throw new Failure(
         "usage",
@@ -53,6 +57,7 @@ export class Remote {
     );
     const hasTls = Object.keys(this.#tls).length > 0;
     this.#urls = addresses.map((address) => urlOf(address, hasTls));
+    this.#token = hasSecret(invocation) ? readOnlyToken(secretOf(invocation)) : undefined;
   }
 
   /** Aborts with {@link close}. */
@@ -73,6 +78,17 @@ export class Remote {
   /** Whether that member's API is where `Cluster.join()` mounts it. */
   get hasDefaultPath(): boolean {
     return /^\/cluster\/?$/.test(this.#urls[0]!.pathname);
+  }
+
+  /** Whether a request to that member may carry the secret itself. */
+  get isPrivate(): boolean {
+    const { addr, tls } = this.endpoint;
+    return tls !== undefined || isLoopbackAddr(addr);
+  }
+
+  /** The same cluster, at a member's own address. */
+  at(addr: string): Remote {
+    return new Remote(this.#invocation, [addr]);
   }
 
   /** Aborts all requests. */
@@ -139,16 +155,17 @@ export class Remote {
     );
   }
 
-  /** Reads a route. */
+  /** Reads a route, with the URL's login or else the read-only token. */
   read(path: string, url: URL = this.#urls[0]!): Promise<JsonResponse["json"]> {
     const login = Buffer.from(unescape(`${url.username}:${url.password}`)).toString("base64");
+    const bearer = this.#token && `Bearer ${this.#token}`;
     return this.#request(url, path, {
-      authorization: url.username === "" ? undefined : `Basic ${login}`,
+      authorization: url.username + url.password === "" ? bearer : `Basic ${login}`,
       timeoutMs: Math.min(this.#invocation.timeoutMs(Infinity), READ_TIMEOUT_MS),
     });
   }
 
-  /** Sends an admin request and waits for its completion. */
+  /** Sends an admin request with the secret, and waits for its completion. Check {@link isPrivate} first. */
   async execute(path: string, body: object, { secret, timeoutMs }: ExecuteOptions): Promise<void> {
     const authorization = `Bearer ${encodeURIComponent(secret)}`;
     try {
@@ -193,7 +210,7 @@ export class Remote {
     if (code === 401 || code === 403) {
       throw new Failure(
         "denied",
-        `${base} ${denial(options.body !== undefined, code, serverError)}`,
+        `${base} ${denial(options, code, serverError)}`,
       );
     }
     if (serverError !== undefined && path !== "/status") throw new Failure("failed", serverError);
@@ -202,14 +219,21 @@ export class Remote {
   }
 }
 
-function denial(isAdminRequest: boolean, code: number, serverError: string | undefined): string {
-  if (!isAdminRequest) {
-    return "wants a login: set CLUSTER_URL to the URL with USER:PASSWORD@ before the host";
+/** The member's refusals name its secret or token. Any other comes from the application's login. */
+function denial(
+  { authorization, body }: Pick<ExchangeOptions, "authorization" | "body">,
+  code: number,
+  serverError: string = "",
+): string {
+  if (!/secret|read-only token/.test(serverError)) {
+    return body === undefined
+      ? "wants a login: set CLUSTER_URL to the URL with USER:PASSWORD@ before the host"
+      : "wants a login for POST, which has the secret in its place: guard only GET";
   }
-  if (serverError === undefined) {
-    return "wants a login for POST, which has the secret in its place: guard only GET";
-  }
-  return code === 401 ? "has another secret" : `refuses: ${serverError}`;
+  if (code === 403) return `refuses: ${serverError}`;
+  return authorization === undefined
+    ? "needs the cluster's secret: set CK_SECRET, or give --secret-file"
+    : "has another secret";
 }
 
 /** Without user and password. */

@@ -31,6 +31,7 @@ const LOADERS: Readonly<Record<CommandName, () => Promise<Handler>>> = {
   "cancel-restore": async () => (await import("./commands/backup.ts")).cancelRestore,
   salvage: async () => (await import("./commands/salvage.ts")).salvage,
   recover: async () => (await import("./commands/recover.ts")).recover,
+  token: async () => (await import("./commands/token.ts")).token,
   completion: async () => (await import("./commands/completion.ts")).completion,
 };
 
