@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { nativeRoutes } from "../transport/server/native_routes.ts";
 import { Hono as App } from "hono";
 import type { CallOptions } from "../kit/calls.ts";
 import { TypedEventTarget } from "../kit/typed_event_target.ts";
@@ -231,12 +232,12 @@ export class Cluster extends TypedEventTarget<ClusterEventMap> implements AsyncD
    * change something need `authorization: Bearer` with the cluster's `secret`; without a secret all are refused.
    */
   api(options: ApiOptions = {}): Hono {
-    return this.#lifecycle.http.api(options);
+    return nativeRoutes(this.#lifecycle.http.api(options));
   }
 
   /** `GET /metrics` for Prometheus. */
   metricsRoutes(): Hono {
-    return this.#lifecycle.http.metricsRoutes();
+    return nativeRoutes(this.#lifecycle.http.metricsRoutes());
   }
 
   /**

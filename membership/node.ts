@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { nativeRoutes } from "../transport/server/native_routes.ts";
 import { warnIgnored } from "../kit/ignored_options.ts";
 import { guardListeners } from "../kit/guard.ts";
 import { NodeJournal } from "./status/journal.ts";
@@ -190,7 +191,9 @@ export class Node extends TypedEventTarget<NodeEventMap> implements AsyncDisposa
 
   /** `GET /metrics` with the node's metrics, for `app.route("/", node.metricsRoutes())` or a port of its own. */
   metricsRoutes(): Hono {
-    return metricsRoutes(this.registry, { readFailed: this.#parts.reports.metricFailed });
+    return nativeRoutes(
+      metricsRoutes(this.registry, { readFailed: this.#parts.reports.metricFailed }),
+    );
   }
 
   /**
@@ -214,7 +217,9 @@ export class Node extends TypedEventTarget<NodeEventMap> implements AsyncDisposa
    */
   page(options: NodePageOptions = {}): Hono {
     this.#requireRunning("create a dashboard");
-    return nodePageRoutes(this.#journal ??= new NodeJournal(this, this.#options.clock), options);
+    return nativeRoutes(
+      nodePageRoutes(this.#journal ??= new NodeJournal(this, this.#options.clock), options),
+    );
   }
 
   /** The registry that holds the node's metrics. */

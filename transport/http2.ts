@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { nativeRoutes } from "./server/native_routes.ts";
 import type { Hono as App } from "hono";
 import { assertSupportedRuntime } from "../kit/runtime_version.ts";
 import { type Counters, counters } from "./_counters.ts";
@@ -149,7 +150,7 @@ class Http2 implements Http2Transport {
   }
 
   routes(): Hono {
-    return this.#acceptor.routes();
+    return nativeRoutes(this.#acceptor.routes());
   }
 
   serve(handlers: TransportHandlers): void {

@@ -51,8 +51,14 @@ await new Promise((resolve) => compressing.listen(0, hostname, resolve));
 
 const app = new Hono()
   .get("/text", (c) => c.text("hello"))
-  .get("/cookies", () =>
-    new Response("made", { status: 201, headers: [["set-cookie", "a=1"], ["set-cookie", "b=2"]] }))
+  .get(
+    "/cookies",
+    () =>
+      new Response("made", {
+        status: 201,
+        headers: [["set-cookie", "a=1"], ["set-cookie", "b=2"]],
+      }),
+  )
   .get("/built-in", () => new builtIn.Response("built in"))
   .get("/proxy", () => fetch(`http://${hostname}:${compressing.address().port}/`))
   .get("/events", (c) => {
@@ -100,6 +106,23 @@ assertMatch(await seen(request(cluster.self, "/cluster/missing")), /^404 \{/);
 assertMatch(await seen(request(cluster.self, "/metrics")), /^200 # HELP/);
 const page = request(cluster.self, "/cluster", { headers: { accept: "text/html" } });
 assertMatch(await seen(page), /^200 <!doctype/i);
+
+// The application's own server, with our routes at its root or mounted.
+const runtime = globalThis.Deno ?? globalThis.Bun;
+const unstarted = new Cluster({ advertiseAddr: `${hostname}:1`, logger: false });
+for (const root of runtime ? [unstarted.routes(), new Hono().route("/", unstarted.routes())] : []) {
+  const { fetch } = root.route("/cluster", unstarted.api()).route("/", unstarted.metricsRoutes());
+  const own = globalThis.Deno
+    ? runtime.serve({ hostname, port: 0, onListen() {} }, fetch)
+    : runtime.serve({ hostname, port: 0, fetch });
+  const server = { addr: `${hostname}:${own.port ?? own.addr.port}` };
+  assertMatch(await seen(request(server, "/cluster/ready")), /^503 \{/);
+  assertMatch(await seen(request(server, "/cluster/missing")), /^404 \{/);
+  assertMatch(await seen(request(server, "/cluster")), /^503 \{/);
+  assertMatch(await seen(request(server, "/metrics")), /^200 # HELP/);
+  assertEquals(await seen(request(server, "/api/v1/ckit/transport/missing")), "404 ");
+  await (own.stop ? own.stop() : own.shutdown());
+}
 
 // listen() and forward().
 for (const server of [plain, limited, front]) {
@@ -153,7 +176,10 @@ for (const options of [{}, { secret }]) {
   assertMatch(await seen(posted), "Bun" in globalThis ? /^200 .* x$/ : /^200 text\/plain.* x$/);
   for (const send of [fetch, builtIn.fetch]) {
     const refuse = () => send(`http://${plain.addr}/refuse`);
-    assertEquals(await client.call("key", refuse, { retries: 0 }).catch((e) => e.reason), "refused");
+    assertEquals(
+      await client.call("key", refuse, { retries: 0 }).catch((e) => e.reason),
+      "refused",
+    );
     assertEquals(await client.quorum("key", refuse).catch((e) => e.reason), "noMajority");
   }
   if (options.secret) assertEquals((await client.store("s").increment("n")).value, 1);
