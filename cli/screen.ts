@@ -35,8 +35,7 @@ export function eventsOf({ events, atMs: nowMs }: Status, max: number): readonly
 }
 
 function summary(
-  { clusterName, self, health, members, partitions, coordination, inventory, warnings = [] }:
-    Status,
+  { clusterName, self, health, members, partitions, coordination, inventory }: Status,
 ): string[] {
   const up = members.filter(({ state }) => state !== "down").length;
   const facts = [
@@ -48,9 +47,7 @@ function summary(
   const verdict = colorize(health.status, toneOf(health.status));
   return [
     `${printable(clusterName)} is ${verdict}: ${printable(facts.join(", "))}`,
-    ...[...health.reasons, ...warnings, ...kindNoticesOf(inventory)].map((line) =>
-      printable(`  ${line}`)
-    ),
+    ...[...health.reasons, ...kindNoticesOf(inventory)].map((line) => printable(`  ${line}`)),
   ];
 }
 

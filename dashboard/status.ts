@@ -147,8 +147,6 @@ export interface Status {
   readonly wantedReplicas: number;
   /** The queried member's health; also `degraded` if a peer is unreachable or has a divergent view. */
   readonly health: Health;
-  /** Risks that do not affect health, such as public grants in PostgreSQL, each with its remedy. Absent if there is none. */
-  readonly warnings?: readonly string[] | undefined;
   readonly members: readonly MemberStatus[];
   readonly partitions: readonly PartitionStatus[];
   /** The moves in progress. */

@@ -163,8 +163,6 @@ export interface Strategy {
   readonly problems?: readonly string[];
   /** Called when a process has dialled with a handshake that is too old to tell its address. */
   dialledByOldPeer?(from: string): void;
-  /** The ways in which public roles can access the cluster in its external service; one line each. */
-  readonly exposures?: readonly string[];
   /** Describes a loss of quorum, if its cause is not a missing majority of members. */
   readonly outage?: string | undefined;
   /** Why the cluster refuses this member, with the remedy. */

@@ -27,7 +27,7 @@ export function heading({ clusterName, self, coordination }: Status): Markup {
 export function summary(status: Status): Markup {
   const { health, members, partitions } = status;
   const failing = status.inventory?.jobs.filter(isFailing).length;
-  const reasons = [...health.reasons, ...status.warnings ?? []];
+  const reasons = [...health.reasons];
   if (failing) reasons.push(`The last run of ${counted(failing, "job")} did not succeed.`);
   reasons.push(...queueNoticesOf(status.inventory?.queues ?? []));
   reasons.push(...bullmqNoticesOf(status.inventory?.bullmqQueues ?? []));

@@ -1,5 +1,5 @@
 /**
- * Warns while an external service lets others access the cluster's keys or data.
+ * Revokes and reports the access that an external service gives others to the cluster's keys or data.
  *
  * @module
  */
@@ -11,15 +11,17 @@ const EXPOSED_INTERVAL_MS = 10_000;
 /** Grants rarely change, and providers charge for traffic. */
 const INTERVAL_MS = 60_000;
 
+type Audited = Pick<KeyValue, "service" | "exposures" | "revokeExposures">;
+
 /** Repeats {@link KeyValue.exposures}, and logs each finding once, and the end of all. */
 export class AccessAudit {
   /** The result of the last audit that succeeded. */
   findings: readonly string[] = [];
-  readonly #keyValue: Pick<KeyValue, "service" | "exposures">;
+  readonly #keyValue: Audited;
   readonly #logger: Logger;
   #dueMs = -Infinity;
 
-  constructor(keyValue: Pick<KeyValue, "service" | "exposures">, logger: Logger) {
+  constructor(keyValue: Audited, logger: Logger) {
     this.#keyValue = keyValue;
     this.#logger = logger;
   }
@@ -28,10 +30,17 @@ export class AccessAudit {
   tick(nowMs: number): Promise<void> | undefined {
     if (nowMs < this.#dueMs) return undefined;
     this.#dueMs = Infinity;
-    return this.#keyValue.exposures?.().then((found) => this.#report(found), () => {})
-      .finally(() => {
-        this.#dueMs = nowMs + (this.findings.length > 0 ? EXPOSED_INTERVAL_MS : INTERVAL_MS);
-      });
+    if (this.#keyValue.exposures === undefined) return undefined;
+    return this.#audit().finally(() => {
+      this.#dueMs = nowMs + (this.findings.length > 0 ? EXPOSED_INTERVAL_MS : INTERVAL_MS);
+    });
+  }
+
+  async #audit(): Promise<void> {
+    for (const text of await this.#keyValue.revokeExposures?.().catch(() => []) ?? []) {
+      this.#logger.warn(`${text}, through which others may have read or changed this cluster`);
+    }
+    await this.#keyValue.exposures!().then((found) => this.#report(found), () => {});
   }
 
   #report(found: readonly string[]): void {

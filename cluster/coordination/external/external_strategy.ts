@@ -181,7 +181,7 @@ export class ExternalStrategy extends SessionStrategy implements Strategy {
     return this.#problems().map(({ text }) => text);
   }
 
-  get exposures(): readonly string[] {
+  get problems(): readonly string[] {
     return this.#audit.findings;
   }
 

@@ -81,6 +81,8 @@ export interface KeyValue {
   otherClusters?(limit: number): Promise<readonly string[]>;
   /** The ways in which public roles can access the cluster's keys or data, each with its remedy. */
   exposures?(): Promise<readonly string[]>;
+  /** Ends those exposures that the member safely can, and describes each change in one line. */
+  revokeExposures?(): Promise<readonly string[]>;
   /** Call latencies, by operation. */
   readonly operations: ReadonlyMap<string, Durations>;
   /** Releases its connections. */

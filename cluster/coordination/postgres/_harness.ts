@@ -113,7 +113,9 @@ export class TestPostgres {
     this.#bouncerPort = bouncerPort;
     this.#host = host;
     this.#ip = host?.ip ?? "127.0.0.1";
-    this.url = `postgres://app:hunter2@${this.#ip}:${port}/postgres`;
+    this.url = `postgres://app:hunter2@${this.#ip}:${port}/postgres${
+      host ? "?sslmode=disable" : ""
+    }`;
     this.bouncerUrl = this.url.replace(`:${port}`, `:${bouncerPort}`);
     process.on("exit", this.#atExit);
   }

@@ -32,7 +32,7 @@ export interface PostgresOptions {
   readonly pool: PostgresPool;
   /**
    * `name` or `schema.name`, of letters, digits and underscores, and case-sensitive. The table is
-   * created if it is missing, without grants to `PUBLIC`, `anon` or `authenticated`. Clusters with
+   * created if it is missing, without grants to `PUBLIC` or a data API's visitors. Clusters with
    * different names can share it. Without a schema, a member uses the table that holds its cluster, or
    * else the role's default `search_path`.
    *

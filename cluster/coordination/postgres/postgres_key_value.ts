@@ -30,6 +30,8 @@ import {
   describeGrants,
   EXISTING_API_ROLES,
   publicGrants,
+  revocableGrants,
+  revokeGrant,
 } from "./privileges.ts";
 import { SharedConnector } from "./shared_connector.ts";
 import {
@@ -176,10 +178,27 @@ export class PostgresKeyValue implements KeyValue {
       .map(decodeURIComponent);
   }
 
+  async revokeExposures(): Promise<readonly string[]> {
+    const { role } = await this.#located();
+    const revoked: string[] = [];
+    for (const grant of await this.#grants(revocableGrants)) {
+      // A grant that stays, as on a read-only server, is among the exposures.
+      await this.#send("create", revokeGrant(grant), role, undefined).then(
+        () => revoked.push(`revoked the grants of ${grant.grantee} on the table ${grant.relation}`),
+        () => {},
+      );
+    }
+    return revoked;
+  }
+
   async exposures(): Promise<readonly string[]> {
+    return describeGrants(await this.#grants(publicGrants));
+  }
+
+  async #grants(build: typeof publicGrants): Promise<readonly Fields[]> {
     const { keyTable, dataTable, role } = await this.#located();
-    const statements = publicGrants(keyTable, this.#options.persists ? dataTable : null);
-    return describeGrants(await this.#send("get", statements, role, undefined) ?? []);
+    const statements = build(keyTable, this.#options.persists ? dataTable : null);
+    return await this.#send("get", statements, role, undefined) ?? [];
   }
 
   mirror(options: MirrorOptions): Mirror {

@@ -2,7 +2,7 @@
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import { readFile } from "node:fs/promises";
 import { after, before, describe, it } from "node:test";
-import { exits } from "../../../cli/_harness.ts";
+import { startCommand } from "../../../cli/_harness.ts";
 import { summary } from "../../../dashboard/page/summary.ts";
 import { systemClock } from "../../../kit/clock.ts";
 import { postgres } from "../../../mod.ts";
@@ -144,32 +144,78 @@ describe("public grants on a real PostgreSQL", { ...needsPostgres(), timeout: 18
     }
   });
 
-  it("the log and the status name the role and the SQL, and the member stays healthy", async () => {
+  it("a data API's visitors get no grant on a new table, and lose theirs on an existing one", async () => {
+    const all = 'anonymous, web_anon, "Web user", indirect, service_role, root';
+    await server.sql(
+      `CREATE ROLE authenticator NOINHERIT; CREATE ROLE anonymous; CREATE ROLE web_anon;
+      CREATE ROLE "Web user" ROLE authenticator; CREATE ROLE indirect ROLE "Web user";
+      CREATE ROLE service_role BYPASSRLS ROLE authenticator; CREATE ROLE root SUPERUSER ROLE authenticator;
+      ALTER DEFAULT PRIVILEGES IN SCHEMA public GRANT ALL ON TABLES TO ${all}`,
+    );
+    using client = clientOf(await server.pool(), "neon");
+    await createAndWrite(client);
+    const kept = async () => {
+      for (const table of ["neon", "neon_data"]) {
+        assertEquals(await granteesOf(table), "app backup root service_role");
+      }
+    };
+    await kept();
+    assertEquals(await client.revokeExposures(), []);
+
+    await server.sql(`GRANT ALL ON neon, neon_data TO ${all}; GRANT SELECT (key) ON neon TO anon;
+      ALTER TABLE neon_data ENABLE ROW LEVEL SECURITY`);
+    using other = clientOf(await server.pool(), "neon");
+    const revoked = await Promise.all([client.revokeExposures(), other.revokeExposures()]);
+    assertEquals(new Set(revoked.flat()).size, 9);
+    await kept();
+    assertEquals(await client.exposures(), []);
+    await server.sql(`ALTER DEFAULT PRIVILEGES IN SCHEMA public REVOKE ALL ON TABLES FROM ${all};
+      DROP ROLE authenticator`);
+  });
+
+  it("a member revokes no grant that its own login needs, and none on another's table", async () => {
+    await server.sql(`CREATE ROLE shop LOGIN PASSWORD 'hunter2' IN ROLE authenticated;
+      CREATE TABLE needed ${COLUMNS}; ALTER TABLE needed OWNER TO shop;
+      REVOKE ALL ON needed FROM shop, PUBLIC, backup; CREATE TABLE foreign_one ${COLUMNS}`);
+    const pool = await poolAs("shop");
+    using client = clientOf(pool, "needed");
+    assertEquals(await client.revokeExposures(), [
+      "revoked the grants of anon on the table public.needed",
+    ]);
+    await createAndWrite(client);
+    const [warning] = await client.exposures();
+    assertStringIncludes(warning, "to authenticated, so");
+
+    await server.sql("GRANT ALL ON needed TO shop");
+    assertEquals((await client.revokeExposures()).length, 1);
+    assertEquals(await granteesOf("needed"), "shop");
+    using borrower = clientOf(pool, "foreign_one");
+    assertEquals(await borrower.revokeExposures(), []);
+  });
+
+  it("a grant that stays makes health degraded, with the SQL that ends it", async () => {
     const connectionString = server.bouncerUrl;
     using earlier = clientOf(await server.pool(), "open");
     await createAndWrite(earlier);
-    await server.sql("GRANT ALL ON open, open_data TO anon");
+    await server.sql("GRANT ALL ON open, open_data TO anon; GRANT SELECT ON open_data TO PUBLIC");
     await using members = new Members({ connectionString, table: "open", persist: true }, postgres);
     const member = await members.join("a", { partitions: 1 });
-    const warnings = ["open", "open_data"].map((table) =>
-      `PostgreSQL grants the table public.${table} to anon, so others may read or change this cluster. ` +
-      `As app, run: REVOKE ALL ON public.${table} FROM anon;`
-    );
-    await members.logged(/open_data to anon/);
-    const { out } = await exits(0, ["status", "--wait", "--url", member.self.addr], { cwd: "." });
+    await members.logged(/revoked the grants of anon on the table public.open_data/);
+    await members.logged(/grants the table public.open_data/);
+    assertEquals(await granteesOf("open"), "app backup");
     const status = async () =>
       JSON.parse(
-        (await exits(0, ["status", "--json", "--url", member.self.addr], { cwd: "." })).out,
+        (await startCommand(["status", "--json", "--url", member.self.addr], { cwd: "." }).ended)
+          .out,
       );
-    const page = JSON.stringify(summary(await status()));
-    for (const text of [members.log.join("\n"), out, page]) {
-      for (const warning of warnings) assertStringIncludes(text, warning);
-    }
-    assertEquals(await granteesOf("open_data"), "anon app backup");
+    const { health } = await status();
+    assertEquals([health.status, health.ready, health.reasons.length], ["degraded", true, 1]);
+    assertEquals(remedyOf(health.reasons[0]), "REVOKE ALL ON public.open_data FROM PUBLIC;");
+    assertStringIncludes(JSON.stringify(summary(await status())), remedyOf(health.reasons[0]));
 
-    await server.sql(warnings.map(remedyOf).join(""));
+    await server.sql(remedyOf(health.reasons[0]));
     await members.logged(/no longer grants/);
-    assertEquals((await status()).warnings, undefined);
-    assertEquals(members.log.filter((line) => line.includes("REVOKE")).length, 2);
+    assertEquals((await status()).health.status, "healthy");
+    assertEquals(members.log.filter((line) => line.includes("REVOKE")).length, 1);
   });
 });

@@ -75,7 +75,6 @@ class Gatherer {
       atMs,
     });
     const events = [...this.#history ?? [], ...reporter?.journal.upTo(Infinity) ?? []];
-    const warnings = runtime?.strategy.exposures ?? [];
     return {
       format: 1,
       kind: "cluster",
@@ -85,7 +84,6 @@ class Gatherer {
       coordination: String(config.coordination),
       controller: reporter?.hasConsensus ? confirmedController(runtime)?.name : undefined,
       health: overallHealth(health, tables.members),
-      ...warnings.length > 0 && { warnings },
       ...tables,
       events: events.slice(-MAX_EVENTS),
       inventory,
