@@ -18,7 +18,7 @@ import type { Hono } from "../transport/http2.ts";
 import { awaitLeaders, drain, plannedMoves, rebalance, remove, transfer } from "./operations.ts";
 import type { BackupOptions } from "./member/backup/types.ts";
 import type { CloseOptions } from "./member/shutdown/request_drain.ts";
-import type { ApiOptions } from "./http/limits.ts";
+import type { ApiOptions, ReadAccessOptions } from "./http/limits.ts";
 import { assertConsensus, backendOf } from "./coordination/coordination.ts";
 import type { ClusterEventMap, Rebalance } from "./member/monitoring/event_map.ts";
 import type { ClusterHealth } from "./member/monitoring/health.ts";
@@ -228,16 +228,16 @@ export class Cluster extends TypedEventTarget<ClusterEventMap> implements AsyncD
   }
 
   /**
-   * Members, partitions and health as JSON, for tools and clients: `app.route("/cluster", cluster.api())`. It exposes addresses. Requests that
+   * Members, partitions and health as JSON, for tools and clients: `app.route("/cluster", cluster.api())`. Reading is open without `token`. Requests that
    * change something need `authorization: Bearer` with the cluster's `secret`; without a secret all are refused.
    */
   api(options: ApiOptions = {}): Hono {
     return nativeRoutes(this.#lifecycle.http.api(options));
   }
 
-  /** `GET /metrics` for Prometheus. */
-  metricsRoutes(): Hono {
-    return nativeRoutes(this.#lifecycle.http.metricsRoutes());
+  /** `GET /metrics` for Prometheus. It is open without `token`. @throws {TypeError} When an option is unknown or invalid. */
+  metricsRoutes(options: ReadAccessOptions = {}): Hono {
+    return nativeRoutes(this.#lifecycle.http.metricsRoutes(options));
   }
 
   /**

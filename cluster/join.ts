@@ -206,7 +206,7 @@ export async function listenAndJoin(
     if (isLoopbackAddr(port.server.addr)) app.use(trustLocalCallers);
     app.route("/cluster", cluster.api({ token: true }));
     app.get("/", (c) => c.redirect("./cluster"));
-    app.route("/", cluster.metricsRoutes());
+    app.route("/", cluster.metricsRoutes({ token: true }));
     port.serve((request, env) => app.fetch(request, env as object));
     if (closes) removeListeners = closeOnSignals(cluster, member);
     await claim.start(cluster, seeds, signal);

@@ -64,7 +64,7 @@ export class MemberHttp {
   }
 
   /** See `Cluster.metricsRoutes()`. */
-  metricsRoutes(access: ReadAccessOptions = {}): Hono {
+  metricsRoutes(access: ReadAccessOptions): Hono {
     const { options } = this.#context;
     const guard = needsToken(access) && !options.openStatus ? readGuard(options) : admitAll;
     const allow = "GET, HEAD";

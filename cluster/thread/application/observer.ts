@@ -81,7 +81,7 @@ export class Observer {
     return addNotFound(relayedRoutes(this.#fetch, { api: { ...options } }), this.counts);
   }
 
-  metricsRoutes(access: ReadAccessOptions = {}): Hono {
+  metricsRoutes(access: ReadAccessOptions): Hono {
     return relayedRoutes(this.#fetch, { metrics: { token: needsToken(access) } });
   }
 
