@@ -17,5 +17,5 @@ services:
     environment:
       CK_SEEDS: app:7946 # resolves to all containers of the service
       CK_MIN_CLUSTER_SIZE: 3
-      CK_SECRET: ${CK_SECRET:?put a long random string into .env}
-      CK_ENCRYPTION: required
+      CK_SECRET: ${CK_SECRET:?put a random string of 16 or more characters into .env}
+      CK_DIR: "false" # data is only in memory

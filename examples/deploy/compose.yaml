@@ -9,8 +9,7 @@ x-member: &member
 
 x-environment: &environment
   CK_SEEDS: a:7946,b:7946,c:7946
-  CK_SECRET: ${CK_SECRET:?put a long random string into .env}
-  CK_ENCRYPTION: required
+  CK_SECRET: ${CK_SECRET:?put a random string of 16 or more characters into .env}
   CK_DIR: /data/cluster
 
 services:

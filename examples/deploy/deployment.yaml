@@ -42,7 +42,7 @@ spec:
             httpGet: { path: /cluster/health, port: operations }
             timeoutSeconds: 5
           readinessProbe:
-            httpGet: { path: /cluster/ready, port: operations }
+            httpGet: { path: /ready, port: http }
             periodSeconds: 2
           lifecycle:
             preStop: { sleep: { seconds: 5 } } # load balancers drop the pod meanwhile
@@ -52,3 +52,4 @@ spec:
             - { name: CK_SECRET, valueFrom: { secretKeyRef: { name: shop, key: secret } } }
             - { name: CK_MIN_CLUSTER_SIZE, value: "3" }
             - { name: SERVICE, value: shop-members }
+            - { name: CK_DIR, value: "false" } # data is only in memory

@@ -67,6 +67,26 @@ describe("the files of examples/deploy", needs("read", "env"), () => {
     }
   });
 
+  it("check the readiness on the users' port", () => {
+    for (const file of DOCKERFILES) assertMatch(text(file), /HEALTHCHECK.*\n.*:8080\/ready'/);
+    for (const file of ["deployment.yaml", "statefulset.yaml"]) {
+      const [{ readinessProbe }] = parse(text(file)).spec.template.spec.containers;
+      assertEquals(readinessProbe.httpGet.port, "http");
+    }
+  });
+
+  it("choose whether each member has persistence", () => {
+    const environments = [
+      ...COMPOSE_FILES.flatMap((file) => Object.values(compose(file).services))
+        .map(({ environment }) => environment),
+      ...["deployment.yaml", "statefulset.yaml"].map((file) => {
+        const [{ env }] = parse(text(file)).spec.template.spec.containers;
+        return Object.fromEntries(env.map(({ name, value }) => [name, value]));
+      }),
+    ];
+    for (const { CK_DIR } of environments) assertMatch(CK_DIR, /^(false$|\/data\/)/);
+  });
+
   it("start the server with one command in the unit and in Deno's image", () => {
     const command = JSON.parse(/^CMD (.*)$/m.exec(text("Dockerfile.deno"))[1]).join(" ");
     assert(text("shop.service").includes(`\nExecStart=/usr/bin/env ${command}\n`));

@@ -1,5 +1,6 @@
 // A member in a container: port 7946 is for the members and `ck-cluster`, 8080 for your users, and
-// 8081 for probes, metrics and the dashboard, which stay without TLS.
+// 8081 for probes, metrics and the dashboard, which stay without TLS. Metrics and the dashboard
+// need the token that `ck-cluster token` prints.
 import process from "node:process";
 import { Hono } from "hono";
 import { Cluster, listen } from "@ck/cluster";
@@ -24,13 +25,16 @@ cluster.addEventListener("healthChange", ({ detail }) => {
   if (detail.failed) process.exit(1);
 });
 
-const app = new Hono().post("/visits/:page", async (c) => {
-  const visits = cluster.store<number>("visits");
-  return c.json(await visits.update(c.req.param("page"), (count = 0) => count + 1));
-});
+const app = new Hono()
+  // The readiness check asks here, so that a release fails it if it does not serve its users.
+  .get("/ready", (c) => c.body(null, cluster.health.ready ? 200 : 503))
+  .post("/visits/:page", async (c) => {
+    const visits = cluster.store<number>("visits");
+    return c.json(await visits.update(c.req.param("page"), (count = 0) => count + 1));
+  });
 const operations = new Hono()
-  .route("/cluster", cluster.api())
-  .route("/", cluster.metricsRoutes());
+  .route("/cluster", cluster.api({ token: true }))
+  .route("/", cluster.metricsRoutes({ token: true }));
 const members = new Hono().route("/", cluster.routes()).route("/", operations);
 
 const hostname = POD_IP?.includes(":") ? "::" : "0.0.0.0"; // the family of the advertised address

@@ -10,6 +10,7 @@ import { freePorts } from "../../tests/_free_ports.ts";
 import { MemberProcess } from "../../tests/_harness_members.ts";
 import { needs } from "../../tests/_needs.ts";
 import { Program, thisRuntime } from "../../tests/support/program.ts";
+import { readOnlyToken } from "../../transport/secure/keys.ts";
 
 const SECRET = "s".repeat(32);
 const text = (name: string) => readFileSync(new URL(name, import.meta.url), "utf8");
@@ -78,6 +79,14 @@ async function pods(manifest: string, ip: string) {
       const url = `http://${hostPort(ip, portOf(pod, "http"))}/visits/home`;
       return await (await fetch(url, { method: "POST" })).text();
     },
+    /** As Prometheus does. Returns the status code. */
+    async scrape(pod: number, token: string) {
+      const response = await fetch(`http://${hostPort(ip, portOf(pod, "operations"))}/metrics`, {
+        headers: { authorization: `Bearer ${token}` },
+      });
+      await response.text();
+      return response.status;
+    },
     /** The command line has the pods' certificate and secret. */
     backUp(pod: number) {
       return new Program([
@@ -121,6 +130,10 @@ describe("examples/deploy", needs("posix", "net", "read", "write", "run", "env",
       for (const pod of replaced) all.start(pod);
       await all.probe(0, "readinessProbe");
       assertEquals(await all.visit(0), "4");
+      assertEquals([await all.scrape(0, ""), await all.scrape(0, readOnlyToken(SECRET))], [
+        401,
+        200,
+      ]);
       const { code, output } = await all.backUp(0);
       assertEquals(code, 0, output);
     });

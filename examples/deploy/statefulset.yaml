@@ -38,7 +38,7 @@ spec:
             httpGet: { path: /cluster/health, port: operations }
             timeoutSeconds: 5
           readinessProbe:
-            httpGet: { path: /cluster/ready, port: operations }
+            httpGet: { path: /ready, port: http }
             periodSeconds: 2
           lifecycle:
             preStop: { sleep: { seconds: 5 } } # load balancers drop the pod meanwhile

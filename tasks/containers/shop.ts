@@ -25,6 +25,8 @@ export class Shop implements Disposable {
   load: Load;
   /** The values that the last backup may hold. */
   backedUp: readonly Range[] = [];
+  /** The cluster's read-only token, once the first step has printed it. */
+  token: string = "";
   readonly #abort: AbortController = new AbortController();
   readonly #log: (line: string) => void;
 
@@ -55,7 +57,7 @@ export class Shop implements Disposable {
   async verify(size: number): Promise<void> {
     await until(`${size} containers form a healthy cluster`, async () => {
       const members = await this.engine.members();
-      const views = await Promise.all(members.map((one) => read<Status>(one, "status")));
+      const views = await Promise.all(members.map((one) => this.#statusOf(one)));
       return members.length === size &&
         views.every((view) => view?.members.length === size && view.health.status === "healthy");
     });
@@ -69,11 +71,20 @@ export class Shop implements Disposable {
     this.load[Symbol.dispose]();
   }
 
+  async #statusOf(member: Container): Promise<Status | undefined> {
+    const body = await read(member, "7946/cluster/status", {
+      authorization: `Bearer ${this.token}`,
+    });
+    return body === undefined ? undefined : JSON.parse(body);
+  }
+
   /** The published ports of the ready members, as a load balancer would find them. */
   async #readyEndpoints(): Promise<readonly Endpoint[]> {
     const found = await Promise.all((await this.engine.members()).map(async (member) => {
       const port = member.Ports.find(({ PrivatePort }) => PrivatePort === 8080)?.PublicPort;
-      return port && await read(member, "ready") ? [{ ip: "127.0.0.1", port }] : [];
+      return port && await read(member, "8080/ready") !== undefined
+        ? [{ ip: "127.0.0.1", port }]
+        : [];
     }));
     return found.flat();
   }
@@ -93,16 +104,20 @@ export class Shop implements Disposable {
   }
 }
 
-/** A response of a member's API; `undefined` unless it is a success. */
-async function read<T = unknown>(member: Container, path: string): Promise<T | undefined> {
+/** The body of a container's response; `undefined` unless it is a success. */
+async function read(
+  member: Container,
+  portAndPath: string,
+  headers: Readonly<Record<string, string>> = {},
+): Promise<string | undefined> {
   const ip = Object.values(member.NetworkSettings.Networks)[0]?.IPAddress;
   if (!ip) return undefined;
   try {
-    const response = await fetch(`http://${ip}:7946/cluster/${path}`, {
-      headers: { connection: "close" },
+    const response = await fetch(`http://${ip}:${portAndPath}`, {
+      headers: { ...headers, connection: "close" },
       signal: AbortSignal.timeout(PROBE_TIMEOUT_MS),
     });
-    const body = await response.json();
+    const body = await response.text();
     return response.ok ? body : undefined;
   } catch {
     return undefined;

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { appendFileSync } from "node:fs";
+import { appendFileSync, readFileSync, writeFileSync } from "node:fs";
 import process from "node:process";
 import { assert, assertEquals } from "@std/assert";
 import { until } from "../kubernetes/processes.ts";
@@ -22,6 +22,7 @@ export interface Step {
 }
 
 const NEW_RELEASE = "This is the new release.";
+const DEAD_RELEASE = "This release serves no users.";
 
 export const STEPS: readonly Step[] = [{
   name: "start",
@@ -29,7 +30,11 @@ export const STEPS: readonly Step[] = [{
   async run(shop) {
     const out = await shop.terminal.type("Start");
     assert(/^123/m.test(out), `The three members did not count to 3:\n${out}`);
-    await shop.terminal.run("curl -fsS -o /dev/null localhost:8081/cluster");
+    shop.token = /^[\da-f]{64}\b/m.exec(out)?.[0] ?? "";
+    const page =
+      "curl -sS -o /dev/null -w '%{http_code} ' -H 'accept: text/html' localhost:8081/cluster";
+    const codes = await shop.terminal.run(`${page}; ${page} -u :${shop.token}`);
+    assertEquals(codes.trim(), "401 200", "The dashboard without and with the token");
     await shop.terminal.run(
       "docker compose run --rm --entrypoint sh ck-cluster -c '[ -e server.ts ] && [ ! -e .env ]'",
     );
@@ -51,6 +56,20 @@ export const STEPS: readonly Step[] = [{
     await terminal.type("Update");
     const logs = await terminal.run("docker compose logs");
     assertEquals(logs.split(NEW_RELEASE).length - 1, 3, `Not all run the new release:\n${logs}`);
+  },
+}, {
+  name: "dead release",
+  size: 3,
+  async run({ terminal }) {
+    const path = `${terminal.project}/server.ts`;
+    const working = readFileSync(path, "utf8");
+    const dead = working.replace("port: 8080", "port: 8090");
+    writeFileSync(path, `${dead}console.log("${DEAD_RELEASE}");\n`);
+    await terminal.type("Update");
+    const logs = await terminal.run("docker compose logs");
+    assertEquals(logs.split(DEAD_RELEASE).length - 1, 1, `The update did not stop at a:\n${logs}`);
+    writeFileSync(path, working);
+    await terminal.type("Update");
   },
 }, {
   name: "down and up",

@@ -7,6 +7,7 @@ import { assert, assertEquals } from "@std/assert";
 import { randomBytes } from "node:crypto";
 import { appendFileSync, mkdirSync } from "node:fs";
 import type { Status } from "../../dashboard/status.ts";
+import { readOnlyToken } from "../../transport/secure/keys.ts";
 import { rootFolder } from "../runtimes.ts";
 import { type EndpointSlice, isReady, type List, slicesPath } from "./api.ts";
 import type { ControlPlane } from "./control_plane.ts";
@@ -19,6 +20,7 @@ export const MANIFESTS = ["deployment", "statefulset"] as const;
 export type Manifest = typeof MANIFESTS[number];
 
 const REPLICAS = 3;
+const SECRET = randomBytes(32).toString("hex");
 /** Process 1 exits with this code once SIGTERM has closed its member. A kill gives another. */
 const CLOSED_BY_SIGTERM = 143;
 
@@ -68,7 +70,7 @@ export class Shop implements AsyncDisposable {
       await this.kubelet.addNode();
       if (manifest === "statefulset") await this.#provision(`data-shop-${i}`);
     }
-    const secret = `${randomBytes(32).toString("hex")}\n`; // as `openssl rand` prints it
+    const secret = `${SECRET}\n`; // as `openssl rand` prints it
     await this.kubectl("create", "secret", "generic", "shop", `--from-literal=secret=${secret}`);
     await this.apply("base", manifest);
     await this.settled();
@@ -179,8 +181,10 @@ function namesOf(all: readonly { readonly name: string }[]): string {
 
 async function statusOf({ network }: PodWorker): Promise<Status | undefined> {
   try {
-    const signal = AbortSignal.timeout(5_000);
-    const response = await fetch(`http://${network.ip}:8081/cluster/status`, { signal });
+    const response = await fetch(`http://${network.ip}:8081/cluster/status`, {
+      headers: { authorization: `Bearer ${readOnlyToken(SECRET)}` },
+      signal: AbortSignal.timeout(5_000),
+    });
     const status = await response.json();
     return response.ok ? status : undefined;
   } catch {
