@@ -20,9 +20,9 @@ const SECRET = { CK_SECRET: "the secret of the Windows trials" };
 
 const memberAddr = (copy: number): string => `127.0.0.1:${7946 + copy}`;
 
-async function get(url: string): Promise<string> {
+async function get(url: string, connection: string = "close"): Promise<string> {
   const signal = AbortSignal.timeout(60_000);
-  const response = await fetch(url, { signal, headers: { connection: "close" } });
+  const response = await fetch(url, { signal, headers: { connection } });
   const text = await response.text();
   assert(response.ok, `${url} responded with ${response.status}: ${text}`);
   return text;
@@ -44,7 +44,9 @@ async function visitAll(copy: number, expected: number): Promise<void> {
 
 function healthy(size: number): Promise<void> {
   return eventually(`${size} members are healthy`, async () => {
-    const { health, members } = JSON.parse(await get(`http://${memberAddr(0)}/cluster/status`));
+    // A member takes `connection: close` for the sign of a proxy.
+    const status = await get(`http://${memberAddr(0)}/cluster/status`, "keep-alive");
+    const { health, members } = JSON.parse(status);
     return health.status === "healthy" && members.length === size;
   });
 }

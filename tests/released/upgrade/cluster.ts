@@ -7,6 +7,7 @@
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import { startPostgres } from "../../../cluster/coordination/postgres/_harness.ts";
 import { MAX_PROTOCOL } from "../../../cluster/coordination/core/levels.ts";
+import { readOnlyToken } from "../../../transport/secure/keys.ts";
 import { freePorts } from "../../_free_ports.ts";
 import { eventually, type Program } from "../../support/program.ts";
 import { type Build, outputOf } from "../builds.ts";
@@ -74,7 +75,9 @@ export async function upgradeCluster(kind: UpgradeName, upgrade: Upgrade): Promi
       // Each CLI calls a member of the other version.
       const target = { dir: dir.path, key: keysOf(processes.events, "write")[0]! };
       if (step === 0) await useCli(current[0]!, { ...target, url: seeds[1]! });
-      if (step === 0 || isUpgraded) await useCli(released, { ...target, url: seeds[i]! });
+      // The CLI of 0.9.0 derives no token, but takes one as a login.
+      const url = `http://any:${readOnlyToken(SECRET)}@${seeds[i]}/cluster`;
+      if (step === 0 || isUpgraded) await useCli(released, { ...target, url });
     }
     await Promise.all([...members, ...clients].map((one) => one.call("stopLoad")));
     return await verify(processes.events, members[0]!);
