@@ -13,6 +13,8 @@ import { partitionsInRecovery } from "../core/replicas/recovery.ts";
 import { ControllerTerm } from "../core/controller_term.ts";
 import type { MemberId, State } from "../core/state.ts";
 import { isForeignVersion } from "../core/bootstrap/forks.ts";
+import { isUnplaced } from "../core/bootstrap/cohort.ts";
+import type { CohortWatch } from "./cohort_watch.ts";
 import { confirmHeld } from "./damage_confirmation.ts";
 import { isControllerRequest } from "./request_validation.ts";
 import type {
@@ -64,6 +66,7 @@ export interface ControllerOptions {
   readonly logger: Logger;
   readonly fail: Faults["fail"];
   readonly queryReplicas: QueryReplicas;
+  readonly cohort: Pick<CohortWatch, "isComplete">;
 }
 
 interface Renewal {
@@ -319,7 +322,7 @@ export class Controller {
     this.#dirty = true;
     if (this.#reconciling) return;
     this.#reconciling = true;
-    const { state, clock, wallMs, logger } = this.#options;
+    const { state, clock, wallMs, logger, cohort } = this.#options;
     try {
       while (this.#dirty) {
         this.#dirty = false;
@@ -331,6 +334,7 @@ export class Controller {
           clock.now(),
           wallMs(),
           this.#options.maxLevel?.() ?? Infinity,
+          cohort.isComplete() || !isUnplaced(state()),
         );
         this.#confirmReplicas(term);
         if (command === undefined) break;

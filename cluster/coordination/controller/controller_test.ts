@@ -26,6 +26,7 @@ function deposed() {
     logger: { warn() {} },
     leaseMs: 1_000,
     evictAfterMs: 60_000,
+    cohort: { isComplete: () => true },
     queryReplicas: () => new Promise(() => {}),
   });
   const renew = (more) =>

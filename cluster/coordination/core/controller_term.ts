@@ -233,8 +233,13 @@ export class ControllerTerm {
     return { type: "end", ...what, leads: this.#rebalancer.successors(state, what.session) };
   }
 
-  /** Advances the expiry timers. @returns The next command to commit, if any. */
-  next(state: State, nowMs: number, wallMs: number, maxLevel: number): Command | undefined {
+  /**
+   * Advances the expiry timers.
+   *
+   * @param mayPlace Whether partitions may be assigned.
+   * @returns The next command to commit, if any.
+   */
+  next(state: State, nowMs: number, wallMs: number, maxLevel: number, mayPlace: boolean = true): Command | undefined {
     if (state.cluster === "") return undefined;
     this.#extensions.prune(state);
     const live = new Map<number, MemberRecord>();
@@ -270,6 +275,7 @@ export class ControllerTerm {
     if (isPersistenceDue(state)) return { type: "persist" };
     const name = state.members.find((member) => this.#established.has(member))?.name;
     if (name !== undefined) return { type: "update", name, profile: { onProbation: false } };
+    if (!mayPlace) return undefined;
     return this.#quarantines.next(state, nowMs) ??
       this.#limitZone(state, nowMs) ?? this.#rebalancer.next(state, nowMs, wallMs);
   }

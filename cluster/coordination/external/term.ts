@@ -7,6 +7,7 @@ import { InvariantError } from "../../../kit/pure/assert.ts";
 import type { KeyValueError } from "./key_value.ts";
 import { pause } from "../../../kit/scheduling/clock_waits.ts";
 import { NO_STATE, type State } from "../core/state.ts";
+import { CohortWatch } from "../controller/cohort_watch.ts";
 import { Controller, type ControllerOptions } from "../controller/controller.ts";
 import type { ControllerRequest, ControllerResponse } from "../controller/messages.ts";
 import { ControllerKey } from "./controller_key.ts";
@@ -61,10 +62,12 @@ export class Term {
       },
     });
     this.#writer = new DocumentWriter({ ...options, key, written: (one) => this.#written(one) });
+    const state = () => this.#state;
     this.#controller = new Controller({
       ...options,
       clock: { now: () => key.answeredMs, setTimer: (ms, fire) => clock.setTimer(ms, fire) },
-      state: () => this.#state,
+      state,
+      cohort: new CohortWatch({ ...options, state }),
       log: {
         propose: (command) => this.#writer.propose(command),
         verifyLeader: () => this.#verify(),

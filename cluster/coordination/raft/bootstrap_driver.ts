@@ -24,7 +24,7 @@ import type { OldPeers } from "../controller/old_peers.ts";
 import type { PeerResponse } from "../controller/messages.ts";
 import { type Transport, UnreachableError } from "../../../transport/transport.ts";
 import { OldHandshakeError, SecretError } from "../../../transport/rpc/secret.ts";
-import { EARLY_START_MS, WAIT_ENDED } from "../seeds/start_waits.ts";
+import { EARLY_START_MS, WAIT_ENDED, WARN_AFTER_MS } from "../seeds/start_waits.ts";
 import { textOf } from "./bootstrap_status.ts";
 import { StartDenials, type StartDenialsOptions } from "./start_denials.ts";
 import { runStep } from "../../../kit/faults.ts";
@@ -57,8 +57,7 @@ export interface BootstrapDriverOptions
 }
 
 const HELLO_TIMEOUT_MS = 2_000;
-/** Delay and interval of warnings about a blocked start. */
-const WARN_AFTER_MS = 2_000;
+/** Between warnings about a blocked start. */
 const WARN_INTERVAL_MS = 30_000;
 /** How many members probe the seeds that are not members. */
 const MAX_PROBERS = 10;

@@ -17,7 +17,7 @@ import type { VoterView } from "../core/bootstrap/kept_votes.ts";
 import { migrationOf } from "../core/migration.ts";
 import { type MemberId, memberId, memberOf, nameOf, type State } from "../core/state.ts";
 import type { ControllerInfo, StrategyOptions } from "../strategy.ts";
-import type { Controller } from "../controller/controller.ts";
+import type { Controller, ControllerOptions } from "../controller/controller.ts";
 import type { OldPeers } from "../controller/old_peers.ts";
 import type { QueryReplicas } from "../controller/replica_recovery.ts";
 import { ElectionGuard } from "./election_guard.ts";
@@ -51,7 +51,10 @@ export interface RaftGroupOptions {
   readonly gone: readonly MemberId[];
   readonly leaseMs: number;
   readonly snapshotEntries: number | undefined;
-  readonly strategyOptions: StrategyOptions & { readonly turns: Clock; holdsLease(): boolean };
+  readonly strategyOptions:
+    & StrategyOptions
+    & Pick<ControllerOptions, "cohort">
+    & { readonly turns: Clock; holdsLease(): boolean };
   readonly queryReplicas: QueryReplicas;
   readonly oldPeers: OldPeers;
 }

@@ -15,6 +15,7 @@ import {
 } from "../core/bootstrap/hello.ts";
 import { type MemberId, memberId, NO_STATE, type State } from "../core/state.ts";
 import type { StrategyOptions } from "../strategy.ts";
+import type { ControllerOptions } from "../controller/controller.ts";
 import { MemberName } from "../controller/member_name.ts";
 import type { OldPeers } from "../controller/old_peers.ts";
 import type { QueryReplicas } from "../controller/replica_recovery.ts";
@@ -31,7 +32,7 @@ import { forkOf, forkSuffix, type LogEnd } from "../core/generation.ts";
 import { awaitedMembers } from "../core/replicas/recovery.ts";
 
 /** Options of {@link RaftIdentity}. */
-export interface RaftIdentityOptions extends StrategyOptions {
+export interface RaftIdentityOptions extends StrategyOptions, Pick<ControllerOptions, "cohort"> {
   readonly leaseMs: number;
   /** The clock of the Raft node. */
   readonly turns: StrategyOptions["clock"];

@@ -13,6 +13,7 @@ import { memberOfRaftId } from "./raft_id.ts";
 import { VoterReconciler } from "./voter_changes.ts";
 import { CommandBatcher, isBatchable } from "./command_batcher.ts";
 import { commitCheck } from "./log_checks.ts";
+import { awaitReplicas, isSetting } from "./setting_replicas.ts";
 import { timingOf } from "../core/timing.ts";
 
 /** Members' announced addresses (`to`), and their configured ones at that time (`from`). */
@@ -51,6 +52,17 @@ export function raftController(
   const votes = new VoterReconciler({ ...options, node });
   const commit = async (command: Command) => (await node.propose(encodeCommand(command))).result;
   const batcher = new CommandBatcher(commit);
+  const commitSetting = async (command: Command) => {
+    const assertCohort = () => {
+      if (options.cohort.isComplete()) return;
+      throw new Error("Cannot change a setting as members that started together are absent");
+    };
+    assertCohort();
+    const { index, result } = await node.propose(encodeCommand(command));
+    await awaitReplicas(node, index, options);
+    assertCohort(); // the wait also ends with a session
+    return result;
+  };
   let activeTerm = 0;
   const controller = new Controller({
     ...options,
@@ -60,6 +72,7 @@ export function raftController(
           throw new Error(`Cannot remove ${command.member} as the majority needs its vote`);
         }
         if (command.type === "evict") votes.evicting(command.member);
+        if (isSetting(command)) return await commitSetting(command);
         return await (isBatchable(command) ? batcher.propose(command) : commit(command));
       },
       verifyLeader: async () => {

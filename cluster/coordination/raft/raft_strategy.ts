@@ -25,6 +25,8 @@ import { RaftControllerClient } from "./controller_client.ts";
 import type { PeerRequest } from "../controller/messages.ts";
 import { BootstrapDriver } from "./bootstrap_driver.ts";
 import { portClosedText } from "./bootstrap_status.ts";
+import { CohortWatch } from "../controller/cohort_watch.ts";
+import type { QueryReplicas } from "../controller/replica_recovery.ts";
 import { OldPeers, UPGRADE_REMEDY } from "../controller/old_peers.ts";
 import { MemberSession } from "../controller/session.ts";
 import type { MemberStorage } from "../storage/member_storage.ts";
@@ -64,6 +66,7 @@ export class RaftStrategy extends SessionStrategy implements Strategy {
   readonly #historyGuard: HistoryGuard;
   readonly #controller: RaftControllerClient;
   readonly #oldPeers: OldPeers;
+  readonly #cohort: CohortWatch;
   readonly #departure: Departure;
   readonly #peerRequests: PeerRequests;
   protected readonly sessions: MemberSession;
@@ -109,8 +112,15 @@ export class RaftStrategy extends SessionStrategy implements Strategy {
       ...helloSurvey(this, () => this.#bootstrapDriver, this.#loaded.promise, options.clusterName),
       refuse: (error) => this.sessions.refuse(error),
     });
+    const queryReplicas: QueryReplicas = (addr, request) =>
+      addr === options.profile().addr
+        ? options.handleRequest(request)
+        : this.#loaded.promise.then(() => this.request(addr, request));
+    const state = () => this.#identity.state;
+    const cohort = this.#cohort = new CohortWatch({ ...options, state, queryReplicas });
     this.#identity = new RaftIdentity({
       ...options,
+      cohort,
       oldPeers,
       turns,
       holdsLease: () => this.holdsLease,
@@ -123,10 +133,7 @@ export class RaftStrategy extends SessionStrategy implements Strategy {
         this.sessions.renewal.forget();
         this.#bootstrapDriver.changed();
       },
-      queryReplicas: (addr, request) =>
-        addr === options.profile().addr
-          ? options.handleRequest(request)
-          : this.#loaded.promise.then(() => this.request(addr, request)),
+      queryReplicas,
       // A lease proves that the quorum works without this member, whose log may be needed otherwise.
       lostEntries: ({ cluster }) => {
         if (!this.holdsLease) return;
@@ -193,6 +200,7 @@ export class RaftStrategy extends SessionStrategy implements Strategy {
           return `it runs a release before 0.9.0: ${UPGRADE_REMEDY}`;
         }
         identity.group?.observeHello(hello);
+        cohort.observe(hello);
         this.#guard.observe(hello);
         return this.#historyGuard.observe(hello);
       },
@@ -272,7 +280,7 @@ export class RaftStrategy extends SessionStrategy implements Strategy {
   }
 
   get waiting(): readonly string[] {
-    return this.#bootstrapDriver.waiting;
+    return [...this.#bootstrapDriver.waiting, ...this.#cohort.waiting];
   }
 
   get #migrationWait(): string | undefined {
@@ -393,7 +401,7 @@ export class RaftStrategy extends SessionStrategy implements Strategy {
   #own(): Omit<Hello, "probers" | "seeds" | "isRequesterMember"> {
     const { clusterName, profile, minClusterSize = 1, stores } = this.#options;
     const cluster = this.summary;
-    const { addr, protocols } = profile();
+    const { addr, protocols, weight } = profile();
     const { name, formerCluster, incarnation } = this.#identity;
     return {
       name: name.value,
@@ -404,6 +412,7 @@ export class RaftStrategy extends SessionStrategy implements Strategy {
       clusterName,
       minClusterSize,
       disk: stores.durable,
+      weight,
       ...(cluster !== undefined && { cluster }),
       ...(formerCluster !== undefined && { formerCluster }),
     };

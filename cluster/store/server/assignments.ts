@@ -68,10 +68,13 @@ export class Assignments {
 
   /** The assignment of a partition that has a leader. */
   of(partition: number): Assignment {
-    const { version, inSync, lagging, leader, minInSync = 1 } = this.state.partitions[partition]!;
+    const { version, inSync, lagging, leader, minInSync = 1, storeGeneration = 0 } = this.state.partitions[partition]!;
     const isDown = ({ member }: ReplicaRecord) =>
       !this.member(member)?.session ||
       isLinkBroken(this.member(member), this.member(leader!.member));
+    const initial = lagging.filter((one) => one.addedVersion < storeGeneration && !isDown(one));
+    const { minReplicas = 1, hasAppData } = this.leaderOf(partition) ?? {};
+    const count = hasAppData ? Math.min(initial.length, minReplicas - inSync.length) : 0;
     return {
       version,
       leader: replicaId(inSync.find(({ member }) => member === leader!.member)!),
@@ -80,6 +83,7 @@ export class Assignments {
       lagging: lagging.map(replicaId),
       down: [...inSync, ...lagging].filter(isDown).map(replicaId),
       minInSync,
+      ...(count > 0 && { initial: { replicas: initial.map(replicaId), count } }),
     };
   }
 

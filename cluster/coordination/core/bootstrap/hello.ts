@@ -48,6 +48,8 @@ export interface Hello {
   readonly minClusterSize: number;
   /** Whether the sender persists its state. */
   readonly disk: boolean;
+  /** The sender's share of the data. If absent, it may hold data. */
+  readonly weight?: number;
   /** The protocol versions that the sender speaks. If absent, only version 1. */
   readonly protocols?: ProtocolRange;
   readonly cluster?: ClusterSummary;

@@ -22,6 +22,11 @@ export interface Assignment {
   readonly down: readonly ReplicaId[];
   /** Nothing is committed with fewer in-sync replicas. */
   readonly minInSync: number;
+  /**
+   * Lagging replicas that were assigned before the first write, and wait only for the application's
+   * hooks. A commit needs `count` of them, since a hook that writes would wait for its own promotion.
+   */
+  readonly initial?: { readonly replicas: readonly ReplicaId[]; readonly count: number };
   /** Nothing is committed while a removed replica may still serve reads. */
   readonly isRevoking?: boolean;
   /** Without it, the leader begins no timeline and sends none: no member has had a disk. */

@@ -71,14 +71,16 @@ export class Replicator {
 
   /** The highest position that all in-sync replicas have; 0 while there are too few, or during a revocation. */
   get replicatedIndex(): number {
-    const { inSync, minInSync } = this.assignment;
+    const { inSync, minInSync, initial } = this.assignment;
     if (inSync.length < minInSync) return 0;
     if (this.assignment.isRevoking) return 0;
     let index = Math.min(this.#replica.log.lastIndex, this.syncedIndex);
     for (const { committableIndex } of this.#followers.all) {
       index = Math.min(index, committableIndex);
     }
-    return index;
+    if (initial === undefined) return index;
+    const matches = initial.replicas.map((id) => this.#followers.get(id)?.matchIndex ?? 0);
+    return Math.min(index, matches.sort((a, b) => b - a)[initial.count - 1]!);
   }
 
   /**
