@@ -100,6 +100,10 @@ export class Machines {
     const machines = new Machines({ seeds: [...names.slice(0, 3)].map(addrOf), ...options });
     for (const name of names) machines.start(name);
     await machines.advance(4_000);
+    // The only seed listens for two leases first.
+    if (machines.all.every(({ cluster }) => cluster.members.length === 0)) {
+      await machines.advance(4_000);
+    }
     machines.assertOneCluster(names);
     for (const { events } of machines.all) events.length = 0;
     return machines;

@@ -111,7 +111,7 @@ describe("bootstrap", () => {
     assertSays(a, /^app:1 may stand for several members/);
     machines.kill("a");
     machines.start("a", { minClusterSize: 1 });
-    await machines.advance(2_000);
+    await machines.advance(6_000);
     machines.assertOneCluster("a");
   });
 

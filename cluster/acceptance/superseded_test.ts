@@ -227,7 +227,7 @@ describe("a recovered cluster", () => {
     machines.split();
     await machines.advance(15_000);
     for (const name of "ab") {
-      assertSays(machines.of(name), /a second generation of cluster .* ClusterSplit/);
+      assertSays(machines.of(name), /a second generation is running .* ClusterSplit/);
       assertEquals(namesOf(machines.of(name).cluster.members), name);
     }
   });

@@ -20,7 +20,7 @@ const RAISE_INTERVAL_MS = 1_000;
 /** An error's message may quote a value of any size. */
 const MAX_CAUSE_LENGTH = 500;
 
-/** The member's cluster has been replaced by `recover()`. Unlike after other failures, a restart may not help. */
+/** The member's cluster has been replaced by `recover()`, or has yielded to another. Unlike after other failures, a restart may not help. */
 export class SupersededError extends ClusterError {
   /** Cause and remedy. */
   readonly detail: string;

@@ -239,7 +239,13 @@ export class ControllerTerm {
    * @param mayPlace Whether partitions may be assigned.
    * @returns The next command to commit, if any.
    */
-  next(state: State, nowMs: number, wallMs: number, maxLevel: number, mayPlace: boolean = true): Command | undefined {
+  next(
+    state: State,
+    nowMs: number,
+    wallMs: number,
+    maxLevel: number,
+    mayPlace: boolean = true,
+  ): Command | undefined {
     if (state.cluster === "") return undefined;
     this.#extensions.prune(state);
     const live = new Map<number, MemberRecord>();

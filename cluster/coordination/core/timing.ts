@@ -34,6 +34,8 @@ const INTERVALS = {
   recoveryMs: { leases: 4 },
   /** A member with damaged files waits this long for the others, which may be starting too. */
   repairMs: { leases: 4, minMs: 10_000 },
+  /** The only seed listens this long before it bootstraps, as its former cluster may be paused. */
+  soleSeedMs: { leases: 2 },
   /** A member that serves for three recoveries is no longer held to its earlier failures. */
   stableMs: { leases: 12 },
   /** A disk hangs if a write takes longer than a slow volume needs. */

@@ -20,6 +20,7 @@ import { belongsTo, type Hello, readHello } from "../core/bootstrap/hello.ts";
 import { hasClosed } from "../core/bootstrap/kept_votes.ts";
 import type { StartStatus } from "../core/bootstrap/start_wait.ts";
 import type { MemberId, MemberRecord } from "../core/state.ts";
+import type { Timing } from "../core/timing.ts";
 import type { OldPeers } from "../controller/old_peers.ts";
 import type { PeerResponse } from "../controller/messages.ts";
 import { type Transport, UnreachableError } from "../../../transport/transport.ts";
@@ -34,6 +35,7 @@ export interface BootstrapDriverOptions
   extends Omit<SeedListOptions, "listed">, StartDenialsOptions {
   readonly dir?: string | undefined;
   readonly hasOwnPort?: boolean;
+  readonly timing: Pick<Timing, "soleSeedMs">;
   /** For {@link SeedWatch}. */
   readonly watching: Transport;
   /** When the quorum counts as lost unless a leader responds. */
@@ -82,11 +84,11 @@ export class BootstrapDriver {
   #probed = false;
   /** Rounds pause while there is a leader and no address to probe. */
   #idle = false;
-  #nextWarningMs: number;
+  #nextWarningMs = Infinity;
   /** Whether the log's last line on this subject is a wait. */
   #hasWarned = false;
   /** Until then, absent members may simply be starting too. */
-  #earlyUntilMs: number;
+  #earlyUntilMs = Infinity;
 
   constructor(options: BootstrapDriverOptions) {
     this.#options = options;
@@ -107,10 +109,7 @@ export class BootstrapDriver {
         if (this.#invalidSeeds) this.#denials.denyUnlessAnswered(() => this.#invalidSeeds);
       },
     });
-    const now = options.clock.now();
-    this.#bootstrap = new Bootstrap(this.#own(), now);
-    this.#nextWarningMs = now + WARN_AFTER_MS;
-    this.#earlyUntilMs = now + EARLY_START_MS;
+    this.#bootstrap = new Bootstrap(this.#own(), options.clock.now());
   }
 
   /** What this member waits for, one line each. */
@@ -170,7 +169,10 @@ export class BootstrapDriver {
   }
 
   start(): void {
+    const now = this.#options.clock.now();
     this.#running = true;
+    this.#nextWarningMs = now + WARN_AFTER_MS;
+    this.#earlyUntilMs = now + EARLY_START_MS;
     this.#list.start();
     this.#tick();
   }
@@ -206,9 +208,13 @@ export class BootstrapDriver {
   /** Handles a probe. @returns The response, or `undefined` if it is malformed or too early. */
   handleHello(value: unknown): Hello | undefined {
     const hello = readHello(value);
-    // Before the start, the persisted identity is not loaded yet.
-    if (hello === undefined || !this.#running) return undefined;
+    if (hello === undefined) return undefined;
     const isOurs = hello.clusterName === this.#options.clusterName;
+    // Before the start, the persisted identity is not loaded yet.
+    if (!this.#running) {
+      if (isOurs) this.#feed({ type: "earlyHello", addr: hello.addr });
+      return undefined;
+    }
     if (isOurs && this.#options.observeHello(hello) === undefined) {
       this.#feed({ type: "hello", hello });
     } else {
@@ -222,6 +228,7 @@ export class BootstrapDriver {
   }
 
   #own(): LocalStatus {
+    const { seeds, timing } = this.#options;
     const hello = this.#options.own();
     const members = this.#options.members();
     const live = members.filter(({ session }) => session !== undefined);
@@ -239,6 +246,7 @@ export class BootstrapDriver {
         ...members.flatMap(({ session, disk, addr }) => disk && !session ? addr : []),
         ...watchedVoters(hello).filter((addr) => !this.#watch.has(addr)),
       ],
+      ...(!hello.disk && seeds.length > 0 && { soleSeedMs: timing.soleSeedMs }),
       probesSeeds: live.findIndex(({ name }) => name === hello.name) < MAX_PROBERS,
     };
   }
@@ -298,7 +306,11 @@ export class BootstrapDriver {
   /** Exchanges hellos. It resolves with `undefined` for a malformed response, and rejects without any. */
   async requestHello(addr: string): Promise<Hello | undefined> {
     const { rpc, clock } = this.#options;
-    const request = { type: "hello", hello: this.#bootstrap.hello(clock.now()) };
+    const hello = this.#bootstrap.hello(clock.now());
+    const request = {
+      type: "hello",
+      hello: { ...hello, ...(hello.seeds.includes(addr) && { toSeed: true }) },
+    };
     const response = await rpc.request(addr, request, {
       timeoutMs: HELLO_TIMEOUT_MS,
       awaitsRefusal: true,

@@ -20,6 +20,7 @@ function following(disk) {
   const stream = { read: () => processEnd.promise, abort() {} };
   const driver = new BootstrapDriver({
     ...{ clock, addr: "b:1", seeds: ["b:1"], clusterName: "c", rpc: { request } },
+    timing: { soleSeedMs: 0 },
     ...{ own: () => hello("b"), hasQuorum: () => true, observeHello() {}, hint() {} },
     members: () => [..."ab"].map((name) => ({ ...hello(name), id: `${name}~1`, session: {} })),
     watching: { serve() {}, dial: () => Promise.resolve(stream) },

@@ -13,6 +13,7 @@ import type { MemberStorage } from "../storage/member_storage.ts";
 import type { StrategyOptions } from "../strategy.ts";
 import type { RaftGroup } from "./group.ts";
 import type { RaftIdentity } from "./identity.ts";
+import { describeRival, RIVAL_TTL_MS } from "./rival_guard.ts";
 
 /** Options of {@link GenerationGuard}. */
 export interface GenerationGuardOptions
@@ -29,8 +30,6 @@ export interface GenerationGuardOptions
 
 /** A member that stops waits this long for its disk and its peers. */
 const STOP_TIMEOUT_MS = 1_000;
-/** Another generation counts as running for this long after its last hello. */
-const RIVAL_TTL_MS = 3_000;
 const RUNBOOK = 'see "A superseded member" in the runbook';
 
 /** Keeps a member from serving beside its cluster's successor, and from losing data by joining it. */
@@ -73,7 +72,7 @@ export class GenerationGuard {
     } else if (
       own.hasQuorum && other.hasLeader && lineageOf(other.id) === lineageOf(group.cluster)
     ) {
-      this.#reportRival(group);
+      this.#reportRival(group, hello);
     }
   }
 
@@ -112,16 +111,12 @@ export class GenerationGuard {
   }
 
   /** Members of a lost generation claim a leader for a moment longer, so only a lasting claim counts. */
-  #reportRival({ cluster }: RaftGroup): void {
+  #reportRival({ cluster }: RaftGroup, hello: Hello): void {
     const { clock, timing, raise } = this.#options;
     const nowMs = clock.now();
     if (nowMs - this.#rivalSeenMs > RIVAL_TTL_MS) this.#rivalSinceMs = nowMs;
     this.#rivalSeenMs = nowMs;
     if (nowMs - this.#rivalSinceMs < timing.recoveryMs) return;
-    raise?.(
-      "split",
-      `a second generation of cluster ${cluster} is running with its own data: see ClusterSplit in the runbook`,
-      RIVAL_TTL_MS,
-    );
+    raise?.("split", describeRival("generation", cluster, hello), RIVAL_TTL_MS);
   }
 }

@@ -21,6 +21,7 @@ import type { OldPeers } from "../controller/old_peers.ts";
 import type { QueryReplicas } from "../controller/replica_recovery.ts";
 import { forceSoleVoter, RaftGroup, type RaftGroupOptions } from "./group.ts";
 import { historyOf } from "../core/bootstrap/forks.ts";
+import { holdsData } from "../core/bootstrap/rivals.ts";
 import { type Doubt, isProof, type Proof } from "../core/deletion.ts";
 import { type Damage, warnIfRepaired } from "../storage/damage.ts";
 import { faultOfEnd, faultOfError, type LogFault } from "./log_damage.ts";
@@ -116,7 +117,7 @@ export class RaftIdentity {
 
   /** Describes the cluster for hellos. */
   summary(hasLeader: boolean): ClusterSummary | undefined {
-    const group = this.#group;
+    const group = this.#group, { durable } = this.#options.stores;
     return group &&
       {
         id: group.cluster,
@@ -125,7 +126,9 @@ export class RaftIdentity {
         position: this.#former?.position ?? group.position,
         hasLeader,
         ...(forkOf(group.cluster) !== undefined && { awaited: awaitedIn(group) }),
-        ...(this.#options.stores.durable && group.state.cluster === group.cluster &&
+        ...(!durable && group.state.members.length === 1 &&
+          { lone: holdsData(group.state) ? "written" : "empty" }),
+        ...(durable && group.state.cluster === group.cluster &&
           { history: historyOf(group.state), commitIndex: group.node.status.commitIndex }),
       };
   }

@@ -60,6 +60,7 @@ async function controlling(options = {}) {
     fail: (error) => calls.push(error),
     leaseMs: 1_000,
     evictAfterMs: 60_000,
+    cohort: { isComplete: () => true },
     queryReplicas: () => new Promise(() => {}),
     prepare: () => Promise.resolve(),
     moved: new Map(),

@@ -8,7 +8,7 @@ import { Protocols } from "../../../transport/protocols/protocols.ts";
 import { type Conn, type Transport, UnreachableError } from "../../../transport/transport.ts";
 import { JsonRpc } from "../../../transport/rpc/json/json_rpc.ts";
 import { MESSAGES } from "../codec.ts";
-import type { ClusterSummary, Hello } from "../core/bootstrap/hello.ts";
+import type { ClusterSummary } from "../core/bootstrap/hello.ts";
 import { type VoteOutlook, voteOutlook } from "../core/bootstrap/kept_votes.ts";
 import { isOldPeer, needsMigration } from "../core/migration.ts";
 import type { MemberId } from "../core/state.ts";
@@ -33,6 +33,8 @@ import type { MemberStorage } from "../storage/member_storage.ts";
 import { GenerationGuard } from "./generation_guard.ts";
 import { helloSurvey } from "./hello_survey.ts";
 import { HistoryGuard } from "./history_guard.ts";
+import { ownHello } from "./own_hello.ts";
+import { RivalGuard } from "./rival_guard.ts";
 import { PeerRequests } from "./peer_requests.ts";
 import { rememberedBy } from "./remembered.ts";
 import { TurnClock } from "../../../kit/scheduling/turn_clock.ts";
@@ -172,27 +174,26 @@ export class RaftStrategy extends SessionStrategy implements Strategy {
       dropLease: () => this.forfeit(),
       halt,
     });
-    this.#historyGuard = new HistoryGuard({
-      ...shared,
-      transition: (change) => void this.sessions.transition(change),
-      dropSession: () => renewal.forget(),
-    });
+    const transition = (change: () => Promise<void> | void) =>
+      void this.sessions.transition(change);
+    const guarding = { ...shared, transition, dropSession: () => renewal.forget() };
+    this.#historyGuard = new HistoryGuard(guarding);
+    const hello = () => ownHello(options, identity, renewal.processId, this.hasQuorum);
+    const party = () => ({ ...hello(), seeds: this.contacts });
+    const rivals = new RivalGuard({ ...guarding, own: party, halt });
     this.#bootstrapDriver = new BootstrapDriver({
-      ...options,
+      ...shared,
       rpc: this.#rpc,
-      oldPeers,
       otherStrategies: new OtherStrategies({
         ...options,
         own: "raft",
         protocols: this.protocols,
         isAlone: () => identity.state.members.length === 1,
       }),
-      own: () => this.#own(),
+      own: hello,
       members: () => this.#identity.state.members,
       join: (cluster, addrs) => {
-        if (this.#guard.mayJoin(cluster)) {
-          void this.sessions.transition(() => this.sessions.join(addrs));
-        }
+        if (this.#guard.mayJoin(cluster)) transition(() => this.sessions.join(addrs));
       },
       observeHello: (hello) => {
         if (isOldPeer(hello) && needsMigration(identity.state)) {
@@ -201,16 +202,15 @@ export class RaftStrategy extends SessionStrategy implements Strategy {
         }
         identity.group?.observeHello(hello);
         cohort.observe(hello);
+        rivals.observe(hello);
         this.#guard.observe(hello);
         return this.#historyGuard.observe(hello);
       },
       bootstrap: (gone) => {
-        if (!oldPeers.permitBootstrap()) return;
-        void this.sessions.transition(() => this.#bootstrap(gone, false));
+        if (oldPeers.permitBootstrap()) transition(() => this.#bootstrap(gone, false));
       },
-      advanceIncarnation: (incarnation) =>
-        void this.sessions.transition(() => this.#identity.advanceIncarnation(incarnation)),
-      evicted: (cluster) => void this.sessions.transition(() => this.#identity.forget(cluster)),
+      advanceIncarnation: (above) => transition(() => identity.advanceIncarnation(above)),
+      evicted: (cluster) => transition(() => identity.forget(cluster)),
       addr: options.profile().addr,
       watching: this.protocols.transport("seed-watch"),
       hasQuorum: () => this.hasQuorum,
@@ -395,27 +395,6 @@ export class RaftStrategy extends SessionStrategy implements Strategy {
     if (isRefused && group === this.#identity.group && group!.node.status.term === term) {
       group!.skipElectionTimeout(this.turns, timeoutMs / MIN_ELECTION_TURNS);
     }
-  }
-
-  /** The local part of a hello. */
-  #own(): Omit<Hello, "probers" | "seeds" | "isRequesterMember"> {
-    const { clusterName, profile, minClusterSize = 1, stores } = this.#options;
-    const cluster = this.summary;
-    const { addr, protocols, weight } = profile();
-    const { name, formerCluster, incarnation } = this.#identity;
-    return {
-      name: name.value,
-      incarnation,
-      processId: this.sessions.renewal.processId,
-      addr,
-      ...(protocols !== undefined && { protocols }),
-      clusterName,
-      minClusterSize,
-      disk: stores.durable,
-      weight,
-      ...(cluster !== undefined && { cluster }),
-      ...(formerCluster !== undefined && { formerCluster }),
-    };
   }
 
   async #bootstrap(gone: readonly MemberId[], isForced: boolean): Promise<void> {

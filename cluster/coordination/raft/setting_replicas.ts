@@ -39,11 +39,10 @@ export async function awaitReplicas(
   const { attemptMs, pollMs } = timingOf(leaseMs);
   const untilMs = clock.now() + attemptMs;
   for (let delayMs = 1;; delayMs = Math.min(2 * delayMs, pollMs)) {
-    const { role, peers, config: { voters } } = node.status;
+    const { role, peers } = node.status;
     const needed = Math.min(minReplicasOf(state()), state().members.filter(canHostReplicas).length);
-    const majority = Math.floor(voters.length / 2) + 1;
     const holders = 1 + peers.filter(({ match }) => match >= index).length;
-    if (Math.max(majority, holders) >= needed) return;
+    if (holders >= needed) return;
     if (role !== "leader" || clock.now() >= untilMs) {
       throw new Error(`Cannot confirm a setting as fewer than ${needed} members have it`);
     }

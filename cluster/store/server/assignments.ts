@@ -68,7 +68,8 @@ export class Assignments {
 
   /** The assignment of a partition that has a leader. */
   of(partition: number): Assignment {
-    const { version, inSync, lagging, leader, minInSync = 1, storeGeneration = 0 } = this.state.partitions[partition]!;
+    const { version, inSync, lagging, leader, minInSync = 1, storeGeneration = 0 } = this.state
+      .partitions[partition]!;
     const isDown = ({ member }: ReplicaRecord) =>
       !this.member(member)?.session ||
       isLinkBroken(this.member(member), this.member(leader!.member));

@@ -21,11 +21,13 @@ import {
   incarnationToExceed,
   isBefore,
   isLost,
+  misaddressedPeers,
   votersOf,
   waitingFor,
   withQuorum,
 } from "./evidence.ts";
 import { belongsTo, type Hello, isAfter } from "./hello.ts";
+import { Probers } from "./probers.ts";
 import { type MemberId, memberId } from "../state.ts";
 
 /** With more addresses than this, probes from all to all would keep an overloaded cluster from recovering. */
@@ -46,7 +48,8 @@ interface Reply {
  * that have none.
  */
 export class Bootstrap {
-  readonly #startedMs: number;
+  /** Since when it listens for a cluster. */
+  #startedMs = Infinity;
   #local: LocalStatus;
   /** The last round that a previous incarnation sent. */
   #roundBefore = 0;
@@ -63,12 +66,11 @@ export class Bootstrap {
   /** The current seeds, and the former ones that members still have. */
   #onceListed: ReadonlySet<string> = new Set();
   #obstacle: string | undefined;
-  readonly #probers = new Map<string, { readonly hello: Hello; readonly atMs: number }>();
+  readonly #probers = new Probers();
   #waiting: readonly WaitReason[] = [];
 
   constructor(own: LocalStatus, nowMs: number) {
     this.#local = own;
-    this.#startedMs = nowMs;
     this.#nextMs = nowMs;
   }
 
@@ -84,9 +86,21 @@ export class Bootstrap {
 
   /** This member's hello. */
   hello(nowMs: number): Hello {
-    const probers = this.#recentProbes(nowMs, BOOTSTRAP_TIMES.proberTtlMs)
+    const probers = this.#probers.recent(nowMs, BOOTSTRAP_TIMES.proberTtlMs)
       .map(({ name, incarnation, addr }) => [memberId(name, incarnation), addr] as const);
-    return { ...this.#local.hello, seeds: this.#seeds, probers };
+    const listening = this.#isListening(nowMs) && { isListening: true } as const;
+    return { ...this.#local.hello, seeds: this.#seeds, probers, ...listening };
+  }
+
+  #isListening(nowMs: number): boolean {
+    const { hello, soleSeedMs = -Infinity } = this.#local;
+    return hello.cluster === undefined && nowMs - this.#startedMs < soleSeedMs &&
+      this.#seeds.every((addr) => this.#isOwn(addr));
+  }
+
+  #isOwn(addr: string): boolean {
+    const { hello: own } = this.#local;
+    return addr === own.addr || this.#replies.get(addr)?.hello?.processId === own.processId;
   }
 
   /** Processes one input. */
@@ -107,13 +121,16 @@ export class Bootstrap {
         if (input.own.hello.incarnation !== this.#local.hello.incarnation) {
           this.#roundBefore = this.#round;
         }
+        if (this.#local.hello.cluster && !input.own.hello.cluster) this.#startedMs = nowMs;
         this.#local = input.own;
         return [];
       case "hello":
         if (input.hello.processId === this.#local.hello.processId) return [];
-        this.#probers.delete(input.hello.addr);
-        this.#probers.set(input.hello.addr, { hello: input.hello, atMs: nowMs });
+        this.#probers.add(input.hello, nowMs);
         return this.#decide(nowMs);
+      case "earlyHello":
+        this.#probers.addEarly(input.addr);
+        return [];
       case "answer":
         this.#replied(input.round, input.addr, { hello: input.hello, refused: false }, nowMs);
         return this.#decide(nowMs);
@@ -128,6 +145,7 @@ export class Bootstrap {
         this.#nextMs = nowMs;
         return [];
       case "timeout":
+        this.#startedMs = Math.min(this.#startedMs, nowMs);
         if (nowMs < this.#nextMs) return [];
         return [...this.#decide(nowMs), ...this.#startRound(nowMs)];
       default:
@@ -158,15 +176,6 @@ export class Bootstrap {
   responses(sinceMs: number): readonly Hello[] {
     return [...this.#replies.values()]
       .flatMap(({ sentMs, hello }) => hello !== undefined && sentMs >= sinceMs ? hello : []);
-  }
-
-  /** Hellos received within the given time, one per address. */
-  #recentProbes(nowMs: number, withinMs: number): readonly Hello[] {
-    for (const [addr, { atMs }] of this.#probers) {
-      if (nowMs - atMs >= BOOTSTRAP_TIMES.proberTtlMs) this.#probers.delete(addr);
-    }
-    return [...this.#probers.values()].filter(({ atMs }) => nowMs - atMs < withinMs)
-      .map(({ hello }) => hello);
   }
 
   /** Starts a probe round. */
@@ -203,9 +212,13 @@ export class Bootstrap {
    */
   #relevantAddrs(nowMs: number): readonly string[] {
     const responses = this.responses(nowMs - BOOTSTRAP_TIMES.responseTtlMs);
-    const hellos = [...responses, ...this.#recentProbes(nowMs, BOOTSTRAP_TIMES.proberTtlMs)];
+    const hellos = [...responses, ...this.#probers.recent(nowMs, BOOTSTRAP_TIMES.proberTtlMs)];
     const { hello: own } = this.#local;
-    const addrs = new Set([own.addr, ...this.#seeds]);
+    const addrs = new Set([
+      own.addr,
+      ...this.#seeds,
+      ...this.#probers.early(nowMs - this.#startedMs),
+    ]);
     for (const { addr, seeds, probers } of hellos) {
       for (const one of [addr, ...seeds]) addrs.add(one);
       for (const [, one] of probers) addrs.add(one);
@@ -213,7 +226,7 @@ export class Bootstrap {
     if (addrs.size <= MAX_FULL_PROBE) return [...addrs];
     const current = [
       ...responses.filter(({ processId }) => processId !== own.processId),
-      ...this.#recentProbes(nowMs, BOOTSTRAP_TIMES.probeTtlMs),
+      ...this.#probers.recent(nowMs, BOOTSTRAP_TIMES.probeTtlMs),
     ];
     if (this.#survivingClusters(current, nowMs).length === 0) return [...addrs];
     const voters = [own, ...current].flatMap(({ cluster }) => cluster?.voters ?? []);
@@ -235,7 +248,7 @@ export class Bootstrap {
     }
     const responses = this.responses(nowMs - BOOTSTRAP_TIMES.responseTtlMs)
       .filter(({ processId }) => processId !== own.processId);
-    const probers = this.#recentProbes(nowMs, BOOTSTRAP_TIMES.probeTtlMs);
+    const probers = this.#probers.recent(nowMs, BOOTSTRAP_TIMES.probeTtlMs);
     const hellos = [...responses, ...probers];
     const cluster = own.cluster?.id;
     const working = withQuorum([own, ...hellos], (id) => this.#isLost(id, hellos, nowMs));
@@ -289,9 +302,7 @@ export class Bootstrap {
     const hellos = [...responses, ...probers];
     const requiredAddrs = this.#relevantAddrs(nowMs);
     const disk = own.disk || hellos.some((one) => one.disk);
-    const isSeed = this.#seeds.some((addr) =>
-      addr === own.addr || this.#replies.get(addr)?.hello?.processId === own.processId
-    );
+    const isSeed = this.#seeds.some((addr) => this.#isOwn(addr));
     // An expired response may have named a working cluster.
     const responded = (addr: string) => {
       const reply = this.#replies.get(addr);
@@ -300,7 +311,7 @@ export class Bootstrap {
     };
     const majorityResponds = !disk && (isSeed || own.cluster !== undefined) &&
       requiredAddrs.filter(responded).length > requiredAddrs.length / 2;
-    const misaddressed = this.#misaddressed(nowMs, probers);
+    const misaddressed = misaddressedPeers(own, probers, this.#replies, nowMs);
     const unreachable = requiredAddrs.filter((addr) =>
       !responded(addr) && !(majorityResponds && this.#replies.get(addr)?.refused) &&
       !misaddressed.some((one) => one.addr === addr)
@@ -311,7 +322,9 @@ export class Bootstrap {
       ...hellos.map(({ minClusterSize }) => minClusterSize),
     );
     const seen = [...new Set([own, ...responses].map(({ addr }) => addr))];
-    const before = hellos.find((one) => isBefore(one, own));
+    const isListening = this.#isListening(nowMs) ||
+      (own.cluster === undefined && hellos.some((one) => one.isListening));
+    const before = isListening ? undefined : hellos.find((one) => isBefore(one, own));
     this.#waiting = [
       ...this.#obstacle === undefined ? [] : [{ type: "seeds", obstacle: this.#obstacle } as const],
       ...misaddressed,
@@ -324,7 +337,8 @@ export class Bootstrap {
         : [],
       ...before === undefined ? [] : [{ type: "first", addr: before.addr } as const],
     ];
-    if (this.#waiting.length > 0 || nowMs - this.#startedMs < BOOTSTRAP_TIMES.initialDelayMs) {
+    const isEarly = isListening || nowMs - this.#startedMs < BOOTSTRAP_TIMES.initialDelayMs;
+    if (this.#waiting.length > 0 || isEarly) {
       this.#eligibleSinceMs = undefined;
       return [];
     }
@@ -336,29 +350,6 @@ export class Bootstrap {
     const isOld = (addr: string) => (this.#replies.get(addr)?.sentMs ?? -Infinity) < since;
     if (requiredAddrs.some((addr) => addr !== own.addr && isOld(addr))) return [];
     return [{ type: "bootstrap", from: own.cluster?.id }];
-  }
-
-  /**
-   * The running processes that this member cannot reach at their advertised addresses. Their
-   * addresses are not vacant, and its own address is no proof that a process is this one.
-   */
-  #misaddressed(
-    nowMs: number,
-    probers: readonly Hello[],
-  ): readonly Extract<WaitReason, { readonly type: "misaddressed" }>[] {
-    const { hello: own } = this.#local;
-    const claims = new Map<string, string | undefined>();
-    if (probers.some(({ addr }) => addr === own.addr)) claims.set(own.addr, undefined);
-    for (const [via, { hello, sentMs }] of this.#replies) {
-      if (hello === undefined || sentMs < nowMs - BOOTSTRAP_TIMES.responseTtlMs) continue;
-      if (hello.processId === own.processId) continue;
-      const there = this.#replies.get(hello.addr);
-      const isElsewhere = there !== undefined && there.hello?.processId !== hello.processId;
-      if (hello.addr === own.addr || isElsewhere) claims.set(hello.addr, via);
-    }
-    return [...claims].map(([addr, via]) => (
-      { type: "misaddressed", addr, via, isOwn: addr === own.addr }
-    ));
   }
 
   /** Whether the last probe of an address found no process there. */
@@ -400,7 +391,7 @@ export class Bootstrap {
     return [
       this.hello(nowMs),
       ...this.responses(nowMs - BOOTSTRAP_TIMES.responseTtlMs),
-      ...this.#recentProbes(nowMs, BOOTSTRAP_TIMES.probeTtlMs),
+      ...this.#probers.recent(nowMs, BOOTSTRAP_TIMES.probeTtlMs),
     ];
   }
 

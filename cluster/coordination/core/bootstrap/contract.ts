@@ -28,6 +28,8 @@ export interface LocalStatus {
   readonly downAddrs?: readonly string[];
   /** Whether it probes seeds that are not members. Ten members do so for the whole cluster. */
   readonly probesSeeds: boolean;
+  /** Its minimum uptime before a bootstrap, if it is its own only seed. */
+  readonly soleSeedMs?: number;
 }
 
 /** Inputs of the state machine. */
@@ -36,6 +38,8 @@ export type BootstrapInput =
   | { readonly type: "own"; readonly own: LocalStatus }
   /** A peer sent a probe. */
   | { readonly type: "hello"; readonly hello: Hello }
+  /** A peer sent a probe before the start, which is the first `timeout`. */
+  | { readonly type: "earlyHello"; readonly addr: string }
   | {
     readonly type: "answer";
     readonly round: number;

@@ -144,6 +144,30 @@ export function incarnationToExceed(own: Sender, hellos: readonly Sender[]): num
     .find((incarnation) => incarnation >= own.incarnation && Number.isSafeInteger(incarnation + 1));
 }
 
+/**
+ * The running processes that this member cannot reach at their advertised addresses. Their
+ * addresses are not vacant, and its own address is no proof that a process is this one.
+ */
+export function misaddressedPeers(
+  own: Sender,
+  probers: readonly Hello[],
+  replies: ReadonlyMap<string, { readonly hello: Hello | undefined; readonly sentMs: number }>,
+  nowMs: number,
+): readonly Extract<WaitReason, { readonly type: "misaddressed" }>[] {
+  const claims = new Map<string, string | undefined>();
+  if (probers.some(({ addr }) => addr === own.addr)) claims.set(own.addr, undefined);
+  for (const [via, { hello, sentMs }] of replies) {
+    if (hello === undefined || sentMs < nowMs - BOOTSTRAP_TIMES.responseTtlMs) continue;
+    if (hello.processId === own.processId) continue;
+    const there = replies.get(hello.addr);
+    const isElsewhere = there !== undefined && there.hello?.processId !== hello.processId;
+    if (hello.addr === own.addr || isElsewhere) claims.set(hello.addr, via);
+  }
+  return [...claims].map(([addr, via]) => (
+    { type: "misaddressed", addr, via, isOwn: addr === own.addr }
+  ));
+}
+
 /** Tracks discovery results. Only consecutive complete lists prove that an address is gone. */
 export class DiscoveryHistory {
   readonly #listedMs = new Map<string, number>();

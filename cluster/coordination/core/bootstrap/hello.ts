@@ -30,6 +30,8 @@ export interface ClusterSummary {
   readonly history?: History;
   /** With persistence. */
   readonly commitIndex?: number;
+  /** Set if the sender is the only member, and has no persistence. */
+  readonly lone?: "empty" | "written";
 }
 
 /** A member's description of itself to potential peers. */
@@ -42,6 +44,10 @@ export interface Hello {
   readonly clusterName: string;
   /** The sender's seeds. */
   readonly seeds: readonly string[];
+  /** In a request: the receiver is one of those seeds, perhaps under another address than it advertises. */
+  readonly toSeed?: true;
+  /** The sender is its own only seed, and still listens for its former cluster. No member bootstraps meanwhile. */
+  readonly isListening?: true;
   /** Members that probed the sender recently. */
   readonly probers: readonly (readonly [member: MemberId, addr: string])[];
   /** Members required for a bootstrap. */
