@@ -206,9 +206,8 @@ export const clusterBugs: readonly ClusterBug[] = Object.freeze([
     what: "Every member bootstraps, whatever its rank.",
     patches: [{
       file: "cluster/coordination/core/bootstrap/bootstrap.ts",
-      search: "const before = hellos.find((one) => isBefore(one, own));",
-      replace:
-        "const before = hellos.find((one) => isBefore(one, own) && one.processId === own.processId);",
+      search: "hellos.find((one) => isBefore(one, own));",
+      replace: "hellos.find((one) => isBefore(one, own) && one.processId === own.processId);",
     }],
   },
   {
@@ -217,9 +216,9 @@ export const clusterBugs: readonly ClusterBug[] = Object.freeze([
     patches: [{
       file: "cluster/coordination/core/bootstrap/bootstrap.ts",
       search: "      .filter(({ processId }) => processId !== own.processId);\n" +
-        "    const probers = this.#recentProbes(nowMs, BOOTSTRAP_TIMES.probeTtlMs);",
+        "    const probers = this.#probers.recent(nowMs, BOOTSTRAP_TIMES.probeTtlMs);",
       replace: "      .filter(({ processId }) => processId !== own.processId).map(hide);\n" +
-        "    const probers = this.#recentProbes(nowMs, BOOTSTRAP_TIMES.probeTtlMs).map(hide);\n" +
+        "    const probers = this.#probers.recent(nowMs, BOOTSTRAP_TIMES.probeTtlMs).map(hide);\n" +
         "    function hide(one: Hello): Hello {\n" +
         "      const isNew = one.cluster && own.cluster && isAfter(one.cluster.id, own.cluster.id);\n" +
         "      return isNew ? { ...one, cluster: undefined } : one;\n" +

@@ -7,7 +7,7 @@
  *
  * @module
  */
-import type { MemberId, State, VersionGap } from "../state.ts";
+import { incarnationOf, type MemberId, nameOf, type State, type VersionGap } from "../state.ts";
 import type { ClusterSummary } from "./hello.ts";
 
 /** What a hello says about the sender's applied state. */
@@ -91,10 +91,15 @@ function blocks(forgetful: Side, [, forkVersion]: VersionGap, other: Side): bool
   ]);
   return [other.voters, other.outgoing ?? []].some((group) => {
     const voters = group.map(([id]) => id);
-    // A majority of its own voters has committed the gap, also if they have no sessions yet.
+    // A majority of its own voters has committed the gap, also if they have no sessions yet. One
+    // that has a later incarnation by now can no longer vote for the other history either.
     const committers = Math.floor(ownVoters.length / 2) + 1 -
-      ownVoters.filter((id) => !voters.includes(id)).length;
+      ownVoters.filter((id) => !voters.some((voter) => isOrSucceeds(id, voter))).length;
     const taken = Math.max(committers, voters.filter((id) => followers.has(id)).length);
     return voters.length > 0 && voters.length - taken <= voters.length / 2;
   });
+}
+
+function isOrSucceeds(id: MemberId, earlier: MemberId): boolean {
+  return nameOf(id) === nameOf(earlier) && incarnationOf(id) >= incarnationOf(earlier);
 }

@@ -36,6 +36,20 @@ describe("a fork of a Raft cluster", () => {
       true,
     ],
     [
+      "also after one of its voters has started a new incarnation",
+      { ...side("c", "", 1_000, [[10, 1_000]]), voters: [...placed("ac"), ["b~2", "b:1"]] },
+      side("a", "abc", 50),
+      FORGETS,
+      true,
+    ],
+    [
+      "but not with an earlier incarnation, whose successor may still run",
+      { ...side("c", "", 1_000, [[10, 1_000]]), voters: [...placed("ac"), ["b~0", "b:1"]] },
+      side("a", "abc", 50),
+      FORGETS,
+      false,
+    ],
+    [
       "a sole voter wins with a second voter's new session",
       side("a", "a", 1_005, [[10, 1_000]], { b: 1_001 }),
       side("c", "abc", 50),
