@@ -18,6 +18,8 @@ export interface Backend {
   readonly dir?: string | undefined;
   /** Whether the user chose memory, by `dir: false`, `persist: false` or `CK_DIR=false`. */
   readonly isMemoryChosen?: boolean;
+  /** A setting without which the start fails, as a sentence that says what to set. */
+  readonly missingChoice?: string | undefined;
   /** Whether the coordination database also holds the data. */
   readonly persists?: boolean;
   /** `false` if each member computes its own state. See {@link assertConsensus}. */

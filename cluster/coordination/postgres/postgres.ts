@@ -4,11 +4,10 @@
  * @module
  */
 import { dirOption } from "../dir_option.ts";
-import { readVariable } from "../../../kit/environment.ts";
-import { hostPort, isLoopback, parseIp } from "../../../kit/pure/ip.ts";
 import { assertKnown, misuse } from "../../../kit/pure/options.ts";
 import { type Coordination, coordination, memberPlaces } from "../coordination.ts";
 import { isPgPool, type PostgresPool } from "./pool.ts";
+import { remoteServersOf, tlsRemedy } from "./server_address.ts";
 import { assertRange } from "../../../kit/pure/arguments.ts";
 import { loadModule } from "../../../kit/load_module.ts";
 
@@ -17,7 +16,8 @@ export interface PostgresUrlOptions extends Omit<PostgresOptions, "pool"> {
   /**
    * The URL of the primary, such as `postgres://app:password@db/shop`, in the syntax of the package
    * `pg`, which must be installed, and with libpq's `sslrootcert=system`. It is never shown.
-   * `undefined`, as from an unset variable, throws.
+   * `undefined`, as from an unset variable, throws. With a remote database, the start fails unless the URL
+   * has an `sslmode` or `PGSSLMODE` is set; `disable` chooses no TLS.
    */
   readonly connectionString: string | undefined;
 }
@@ -130,7 +130,9 @@ export function postgres(options: PostgresOptions | PostgresUrlOptions): Coordin
     throw new TypeError(misuse(ACTION, `'${name}' must be true or false`, value));
   }
   if (persist && dir !== undefined) {
-    throw new TypeError(misuse(ACTION, "'dir' and CK_DIR must be unset with 'persist'", dir));
+    throw new TypeError(
+      misuse(ACTION, "'dir' and CK_DIR must be unset or false with 'persist'", dir),
+    );
   }
   if (persist && table.split(".").at(-1)!.length > 58) {
     throw new TypeError(
@@ -141,7 +143,9 @@ export function postgres(options: PostgresOptions | PostgresUrlOptions): Coordin
   if (max < needed) {
     throw new RangeError(misuse(ACTION, `the pool's 'max' must be at least ${needed}`, max));
   }
+  const missingChoice = isUrl ? tlsRemedy(source) : undefined;
   return coordination("postgres", {
+    missingChoice,
     durable: dir !== undefined,
     plainOptions() {
       if (isUrl) return { ...options, dir: chosenDir };
@@ -155,6 +159,9 @@ export function postgres(options: PostgresOptions | PostgresUrlOptions): Coordin
     leaseMs,
     servers: remoteServersOf(isUrl ? { connectionString: source } : source.options),
     load: async () => {
+      if (missingChoice) {
+        throw new TypeError(`Cannot start as a setting is missing. ${missingChoice}`);
+      }
       const { ExternalStrategy, keysOf, poolOf, PostgresKeyValue, PostgresStorage } =
         await loadModule("cluster/coordination/postgres/mod", () => import("./mod.ts"));
       const pool = isUrl ? await poolOf(source) : source;
@@ -224,16 +231,4 @@ function hasMisplacedHost(text: string): boolean {
   if (!/^postgres/i.test(text) || !URL.canParse(text)) return false;
   const { pathname, search, hash } = new URL(text);
   return [pathname, search.split("=")[0]!, hash].some((part) => /@[^/@]+\//.test(part));
-}
-
-/** Only a remote database implies that members are remote too, and on which network. */
-function remoteServersOf(options: PostgresPool["options"] = {}): readonly string[] {
-  const { connectionString: text = "" } = options;
-  const url = URL.canParse(text) ? new URL(text) : undefined;
-  const named = url?.searchParams.get("host") || url?.hostname || options.host ||
-    readVariable("PGHOST") || "localhost";
-  const host = named.replace(/^\[(.*)\]$/, "$1");
-  const ip = parseIp(host);
-  const isLocal = ip === undefined ? /^(localhost$|\/|%2f)/i.test(host) : isLoopback(ip);
-  return isLocal ? [] : [hostPort(host, Number(url?.port || options.port || 5432))];
 }

@@ -3,6 +3,7 @@ import { assert, assertEquals, assertMatch, assertRejects, assertThrows } from "
 import { randomBytes } from "node:crypto";
 import { mkdtemp, readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
+import process from "node:process";
 import { after, describe, it } from "node:test";
 import { systemClock } from "../../../kit/clock.ts";
 import { Cluster, ClusterError, postgres } from "../../../mod.ts";
@@ -66,8 +67,43 @@ describe("postgres()", () => {
         [{ connectionString: "postgres://db.test/shop?host=/run/postgresql" }, []],
         [{ connectionString: "postgres://%2Frun%2Fpostgresql/shop" }, []],
         [{ host: "::1" }, []],
+        [{ connectionString: "postgres://app:x@/shop?host=db.test&port=1" }, ["db.test:1"]],
+        [{ connectionString: "postgres://app@/shop?host=/cloudsql/a:b:c" }, []],
+        [{ connectionString: "socket:/run/postgresql?db=shop" }, []],
       ]
     ) assertEquals(backendOf(postgres({ pool: poolWith(options) }))!.servers, servers);
+  });
+
+  it("needs an sslmode for a remote database, unless the pool is the user's", async () => {
+    const backendWith = (options, variables = {}) => {
+      const { env } = process;
+      process.env = variables;
+      using _ = { [Symbol.dispose]: () => process.env = env };
+      return backendOf(postgres(options))!;
+    };
+    const url = "postgres://app:hunter2@db.test/shop";
+    for (
+      const [connectionString, variables, isRefused] of [
+        [url, {}, true],
+        [`${url}?sslmode=`, { PGSSLMODE: "" }, true],
+        [url, { PGSSLMODE: "allow" }, true],
+        ["postgres://app:hunter2@/shop?host=db.test", {}, true],
+        ["postgres:///shop", { PGHOST: "db.test" }, true],
+        [`${url}?sslmode=disable`, {}, false],
+        [`${url}?ssl=true`, {}, false],
+        [`${url}?sslrootcert=system`, {}, false],
+        [url, { PGSSLMODE: "verify-full" }, false],
+        ["postgres://127.0.0.1/shop", {}, false],
+      ]
+    ) {
+      const { missingChoice, load } = backendWith({ connectionString }, variables);
+      assertEquals(missingChoice !== undefined, isRefused, connectionString);
+      if (!isRefused) continue;
+      const { message } = await assertRejects(load, TypeError, "sslmode=verify-full");
+      assert(!message.includes("hunter2"));
+    }
+    const own = poolWith({ connectionString: url });
+    assertEquals(backendWith({ pool: own }).missingChoice, undefined);
   });
 });
 
