@@ -1,11 +1,12 @@
 /**
- * The state directory of `up`: the secret and the members' ports.
+ * The state directory of `up`: the secret, and the members' ports and data.
  *
  * @module
  */
 import { randomBytes } from "node:crypto";
 import { chmodSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { join, resolve } from "node:path";
+import { dirVariable } from "../cluster/coordination/dir_option.ts";
 import process from "node:process";
 import { secretVariable, trimSecret } from "../kit/environment.ts";
 import { generatedSecretFile } from "../kit/files/private_directory.ts";
@@ -95,6 +96,11 @@ export function prepareFolder(invocation: Invocation): LocatedSecret {
   if (existsSync(path)) chmodSync(path, 0o600);
   else writeFileSync(path, `${randomBytes(32).toString("hex")}\n`, { mode: 0o600, flag: "wx" });
   return { secret: fileSecret(path), at: path };
+}
+
+/** `CK_DIR`, or else a folder for this number of members, since fewer could lack a majority of the voters. */
+export function dataDirOf(invocation: Invocation, members: number): string | false {
+  return dirVariable("start members") ?? resolve(pathOf(invocation, `data-${members}`));
 }
 
 /** From `--url`, else `CLUSTER_URL`, else the ports of `up`, else the default port. */

@@ -52,7 +52,12 @@ describe("up", needs("posix", "net", "run", "read", "write", "env", "sys"), () =
 
   it("kills a program one second after SIGTERM", async () => {
     const app = fileURLToPath(new URL("./testdata/app_main.ts", import.meta.url));
-    const members = new Members(["127.0.0.1:0"], crypto.randomUUID(), { words: [app], ports: [0] });
+    const members = new Members(
+      ["127.0.0.1:0"],
+      crypto.randomUUID(),
+      { words: [app], ports: [0] },
+      false,
+    );
     const [{ pid }] = members.start();
     const [{ kill }, { setTimeout }] = [process, globalThis];
     const clock = new VirtualClock(0);
@@ -65,6 +70,30 @@ describe("up", needs("posix", "net", "run", "read", "write", "env", "sys"), () =
     process.kill(pid, "SIGKILL");
     await ended;
     assertEquals(signals, [[pid, "SIGTERM", 0], [pid, "SIGKILL", 1_000]]);
+  });
+
+  it("keeps the data for the same number of members, unless CK_DIR is false", {
+    timeout: 150_000,
+  }, async () => {
+    const folder = mkdtempSync(`${tmpdir()}/cli-`);
+    const app = fileURLToPath(new URL("./testdata/app_main.ts", import.meta.url));
+    const visit = async (count, CK_DIR = "") => {
+      const args = ["up", app, "--port=0", "--app-port=0", `--dir=${folder}`, "--json"];
+      await using up = startCommand([...args, `--members=${count}`], { cwd: ".", env: { CK_DIR } });
+      await up.writes("out", "\n");
+      const [{ port }] = JSON.parse(up.out).members;
+      await up.writes("err", ` on ${port}\n`);
+      const text = await (await fetch(`http://127.0.0.1:${port}`)).text();
+      up.signal("SIGINT");
+      await up.endWithin(HANG_MS);
+      return text;
+    };
+    try {
+      const visits = [await visit(3), await visit(1), await visit(1, "false"), await visit(3)];
+      assertEquals(visits, ["a 1", "a 1", "a 1", "a 2"]);
+    } finally {
+      rmSync(folder, { recursive: true });
+    }
   });
 
   it("gives no copy a member's port as its PORT", async () => {

@@ -11,7 +11,7 @@ import process from "node:process";
 import { counted } from "../../dashboard/core/words.ts";
 import type { Status } from "../../dashboard/status.ts";
 import { Failure, type Outcome } from "../failure.ts";
-import { prepareFolder, savePorts } from "../state_dir.ts";
+import { dataDirOf, prepareFolder, savePorts } from "../state_dir.ts";
 import type { Invocation } from "../invocation.ts";
 import { Remote } from "../remote.ts";
 import { note, print, printable, printJson, releaseInput, table } from "../terminal.ts";
@@ -44,7 +44,7 @@ export async function up(invocation: Invocation): Promise<Outcome> {
   const { ports } = reserved;
   const { secret, at: secretAt } = prepareFolder(invocation);
   const addrs = ports.map((port) => `127.0.0.1:${port}`);
-  const members = new Members(addrs, secret, program);
+  const members = new Members(addrs, secret, program, dataDirOf(invocation, count));
   const remote = new Remote(invocation, addrs);
   const stop = () => remote.close();
   const stopped = once(remote.signal, "abort");

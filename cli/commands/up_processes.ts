@@ -39,11 +39,19 @@ export class Members {
   readonly #addrs: readonly string[];
   readonly #secret: string;
   readonly #program: UserProgram | undefined;
+  readonly #dataDir: string | false;
   readonly #children = new Map<string, ChildProcess>();
   readonly #allEnded = Promise.withResolvers<void>();
   onEnd: (name: string) => void = () => {};
 
-  constructor(addrs: readonly string[], secret: string, program: UserProgram | undefined) {
+  /** @param dataDir The parent of the members' directories. */
+  constructor(
+    addrs: readonly string[],
+    secret: string,
+    program: UserProgram | undefined,
+    dataDir: string | false,
+  ) {
+    this.#dataDir = dataDir;
     this.#addrs = addrs;
     this.#secret = secret;
     this.#program = program;
@@ -92,7 +100,7 @@ export class Members {
 
   /** The secret goes by the environment, which other users cannot read. */
   #spawn(name: string, addr: string, port: number | undefined): ChildProcess {
-    const { CK_CLUSTER_NAME, CK_DIR } = process.env;
+    const { CK_CLUSTER_NAME } = process.env;
     const env = {
       ...process.env,
       CK_MEMBER: name,
@@ -102,7 +110,7 @@ export class Members {
       CK_SECRET: this.#secret,
       CLUSTER_SECRET: this.#secret,
       CK_CLUSTER_NAME: CK_CLUSTER_NAME || "local",
-      ...(CK_DIR && { CK_DIR: join(CK_DIR, name) }),
+      CK_DIR: this.#dataDir === false ? "false" : join(this.#dataDir, name),
     };
     if (this.#program === undefined) return spawnMember(env);
     const { words, isJson } = this.#program;
