@@ -1,4 +1,5 @@
 import type { PartitionId } from "./coordination/placement/mod.ts";
+import { saveAtOnce } from "./member/shutdown/final_backup.ts";
 import { MemberFaults } from "./coordination/faults.ts";
 import { isPod } from "../kit/environment.ts";
 import { guardedClock, guardedDefer } from "../kit/faults.ts";
@@ -128,6 +129,7 @@ export function createRuntime(
       clusterName: rest.clusterName,
       hasSecret: secret !== undefined || simulatedHost?.trustsClients === true,
       isClosing,
+      isLoading: (): boolean => runtime.backupFile?.isLoading === true,
     },
     persistence,
     unencryptedConnections: () => streams.unencryptedConnections,
@@ -182,6 +184,7 @@ export function createRuntime(
   if (simulatedHost === undefined) runtime.calls.onStop(collectNearLimit(clock));
   if (ownsProcess) {
     runtime.calls.onStop(onProcessExit((isCertain) => {
+      if (isCertain) saveAtOnce(runtime);
       if (isCertain) runtime.calls.stop();
       announceExit(runtime);
     }));

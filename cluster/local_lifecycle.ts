@@ -1,4 +1,5 @@
 import { systemClock } from "../kit/clock.ts";
+import type { BackupFile } from "./member/shutdown/final_backup.ts";
 import { detached } from "../kit/context.ts";
 import type { CallOptions } from "../kit/calls.ts";
 import { KeepAlive, keepAliveDuring } from "../kit/keep_alive.ts";
@@ -64,6 +65,8 @@ export class LocalLifecycle implements MemberLifecycle {
   direct: DirectStreams | undefined;
   /** Set when the member dials the copies of its program over loopback. */
   route: Route | undefined;
+  /** Set when the member keeps its data through a clean stop. */
+  backupFile: BackupFile | undefined;
   /** The member's timers and sockets. */
   readonly keepAlive: KeepAlive = new KeepAlive();
   readonly early: EarlyCalls;
@@ -124,6 +127,7 @@ export class LocalLifecycle implements MemberLifecycle {
       waiting: (promise) => this.waiting(promise),
       signalled: (signal) => this.#cause = signal,
       standBy: () => this.standBy(),
+      savesData: () => this.backupFile !== undefined,
       hasRunningJobs: () =>
         Promise.resolve(
           this.runtime!.failure === undefined && this.runtime!.shutdown.isRunning("standby"),
@@ -271,6 +275,7 @@ export class LocalLifecycle implements MemberLifecycle {
           this.#cluster.dispatchEvent(new CustomEvent(event.type, { detail: event.detail }));
         }),
     });
+    const backupFile = runtime.backupFile = this.backupFile;
     monitor.attach(runtime, this.hasConsensus, () => this.#cluster.self.name);
     const isDetected = simulatedHost === undefined && advertiseAddr.startsWith(":") &&
       (peers.length > 0 || discovery !== undefined);
@@ -282,13 +287,16 @@ export class LocalLifecycle implements MemberLifecycle {
     if (watch !== undefined) signal = AbortSignal.any([watch.changed, ...signal ? [signal] : []]);
     try {
       for (const attach of this.#startListeners.splice(0)) attach(runtime);
-      if (!this.#claim?.hasData) {
+      if (!this.#claim?.hasData && !backupFile?.isPending) {
         awaitPartitionTable(runtime).then(() => this.early.release(), () => {}).catch(runtime.fail);
       }
       await step("joining the cluster", () => runtime.driver.start(signal));
       await step("waiting for partition leaders", () => awaitLeaders(runtime, signal));
       if (watch !== undefined) await watch.finish();
       await this.#claim?.restore(signal);
+      if (backupFile !== undefined) {
+        await step("loading the data of the last stop", () => backupFile.load(runtime, signal));
+      }
       this.early.release();
     } catch (error) {
       watch?.stop();

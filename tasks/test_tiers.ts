@@ -18,7 +18,7 @@ const SLOW: readonly RegExp[] = [
   /\/client\/(call|channel|client|locks|data\/(data|failover|requests))_test/,
   /(^|\/)(jobs\/api\/once|store\/(wal\/restart|memory\/(budget|zones))|raft\/wal\/damage)_test/,
   /^(transport\/(faulty|server\/drain|protocols\/protocols)|gossip\/conformance|shard\/hash\/kernel)_test/,
-  /^cluster\/(strategies|http\/(forward|read_access)|start\/\w+\/(environment|hot_reload|mistakes|namespaces))_test/,
+  /^cluster\/(strategies|http\/(forward|read_access)|start\/\w+\/(environment|hot_reload|mistakes|namespaces|saved_data))_test/,
   /\/member\/(handoff\/(durable|provide)|shutdown\/(listener_drain|successors|votes)|monitoring\/status\/status)_test/,
   /^cluster\/acceptance\/(bootstrap|failed_process|gossip|join|gone_members|lost_majority|messages|process|survivors)_test/,
   /^cluster\/acceptance\/(events|failed_member|membership|moves|partial_failures|probation|protocol|rebalance_delay)_test/,

@@ -30,6 +30,8 @@ export interface Internals<Context = MemberEngine> {
   readonly signalled: (signal: "SIGTERM" | "SIGINT") => void;
   /** Hands off as `close()` does, but goes on serving calls. Afterwards only pending calls keep the process alive. */
   readonly standBy: () => Promise<void>;
+  /** Whether the member saves its data when no other stays. Known once it is starting. */
+  readonly savesData: () => boolean;
   /** Whether jobs or tasks prolong the standby, on either thread. */
   readonly hasRunningJobs: () => Promise<boolean>;
   /** @throws {ClusterError} `noAgreement` with a strategy that has no consensus. */

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import type { BackupFile } from "./shutdown/final_backup.ts";
 import { runStep } from "../../kit/faults.ts";
 import { StoppedError } from "../../kit/stopped_error.ts";
 import { Watchers } from "../../kit/watch.ts";
@@ -95,6 +96,8 @@ export class MemberRuntime implements DataContext, MemberEngine {
   readonly rpc: MemberRpc;
   readonly watchers: Watchers;
   readonly shutdown: ShutdownWork = new ShutdownWork();
+  /** Set for an unconfigured copy that keeps its data through a clean stop. */
+  backupFile: BackupFile | undefined;
   readonly drains: Set<(signal: AbortSignal) => unknown> = new Set();
   readonly shutdownListeners: Set<(drainTimeoutMs: number) => void> = new Set();
   isShutdownPending: boolean = false;

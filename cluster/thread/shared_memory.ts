@@ -20,12 +20,16 @@ export const COUNTER = Object.freeze({
   batches: 3,
   /** 1 while the member's wall clock agrees with its peers'. */
   clockAgrees: 4,
-  /** 1 once the engine has announced the process's exit. */
+  /** 1 once the engine has announced the process's exit, and 2 while it saves the data before. */
   exited: 5,
   /** 1 once the engine's file has loaded. */
   loaded: 6,
+  /** 1 if the engine saves its data when no other member stays. */
+  savesData: 7,
+  /** 1 if the engine's start loads the data of the last stop. */
+  loadsData: 8,
 });
-const COUNTERS = 8;
+const COUNTERS = 10;
 
 /**
  * The times, in milliseconds. A deadline is given on the application's monotonic clock and on the wall

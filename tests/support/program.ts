@@ -11,6 +11,9 @@ import type { Writable } from "node:stream";
 import { setTimeout as delay } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 
+/** `bun test` sets this by itself. Unconfigured copies then start empty in each run. */
+const DEFAULTS = { NODE_ENV: "test" };
+
 /** At least this much of the end of each stream is kept. */
 const KEPT_CHARS = 4_000_000;
 const QUOTED_CHARS = 8_000;
@@ -107,7 +110,10 @@ export class Program implements AsyncDisposable {
   constructor(command: readonly (string | URL)[], options: ProgramOptions = {}) {
     const [file, ...args] = command.map((word) => word instanceof URL ? fileURLToPath(word) : word);
     const { timeoutMs, echoErrors, env, ...rest } = this.#options = options;
-    const child = this.#child = spawn(file!, args, { ...rest, env: { ...process.env, ...env } });
+    const child = this.#child = spawn(file!, args, {
+      ...rest,
+      env: { ...DEFAULTS, ...process.env, ...env },
+    });
     const timer = timeoutMs && setTimeout(() => this.signal("SIGKILL"), timeoutMs);
     const wake = () => this.#waiters.forEach((check) => check());
     const onError = (text: string) => {

@@ -2,9 +2,11 @@ import { bytesFromBase64 } from "../../../kit/base64.ts";
 import { ClusterError } from "../../coordination/errors.ts";
 import { restoring } from "../../store/caller/failures.ts";
 import type { StoreContext } from "../../store/caller/member.ts";
-import { encodeFrame, writeBackup } from "./format.ts";
+import { encodeFrame, envelope, writeBackup } from "./format.ts";
 import type { LeaderService, Page } from "./leader_service.ts";
+import { pagesOf } from "./pages.ts";
 import { stateFrames } from "./state_frames.ts";
+import type { StoredFormats } from "./stored_formats.ts";
 import type { BackupOptions } from "./types.ts";
 
 const MAX_ATTEMPTS = 10;
@@ -16,6 +18,35 @@ export function backUp(
   options: BackupOptions,
 ): AsyncGenerator<Uint8Array> {
   return writeBackup(framesOf(context, leaders, options));
+}
+
+/** The bytes of a backup, without any wait. `undefined` unless this member leads all data. */
+export function backUpLocally(
+  { state, data }: StoreContext,
+  formats: StoredFormats,
+): Generator<Uint8Array> | undefined {
+  const leaders = [...state.partitions.keys()].filter((partition) => data.hasData(partition))
+    .map((partition) => data.completeLeader(partition));
+  if (state.restore !== undefined || leaders.includes(undefined)) return undefined;
+  return (function* () {
+    const { head, add, tail } = envelope();
+    let token = state.version;
+    yield head;
+    for (const frame of stateFrames(state)) yield add(encodeFrame(frame));
+    for (const leader of leaders) {
+      const { entries, log } = leader!.replica;
+      // The log's tail may have a write that an earlier leader acknowledged.
+      const view = entries.openView(log.after(log.commitIndex, Infinity));
+      for (const page of pagesOf(view, formats)) {
+        token = Math.max(token, page.token);
+        if (page.entries > 0) yield add(bytesFromBase64(page.frame));
+        if (page.isLast) break;
+      }
+      entries.closeView(view);
+    }
+    yield add(encodeFrame({ type: "token", content: token }));
+    yield tail();
+  })();
 }
 
 async function* framesOf(

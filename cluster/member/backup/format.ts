@@ -150,16 +150,27 @@ function headerOf(type: typeof TYPES[number], length: number): Uint8Array {
   return header;
 }
 
-/** Adds the magic line and the checksum to encoded frames. */
-export async function* writeBackup(frames: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+/** What surrounds the encoded frames of one backup: the magic line, and the checksum of all that was added. */
+export function envelope(): {
+  readonly head: Uint8Array;
+  add(frame: Uint8Array): Uint8Array;
+  tail(): Uint8Array;
+} {
   const hash = nodeCrypto().createHash("sha256").update(MAGIC);
-  yield Uint8Array.from(MAGIC);
-  for await (const frame of frames) {
-    hash.update(frame);
-    yield frame;
-  }
   const header = headerOf("checksum", CHECKSUM_BYTES);
-  yield Buffer.concat([header, hash.update(header).digest()]);
+  return {
+    head: Uint8Array.from(MAGIC),
+    add: (frame) => (hash.update(frame), frame),
+    tail: () => Buffer.concat([header, hash.update(header).digest()]),
+  };
+}
+
+/** Adds the {@link envelope} to encoded frames. */
+export async function* writeBackup(frames: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+  const { head, add, tail } = envelope();
+  yield head;
+  for await (const frame of frames) yield add(frame);
+  yield tail();
 }
 
 /**

@@ -30,6 +30,8 @@ export interface ClientRelayOptions {
   readonly clusterName: string;
   readonly hasSecret: boolean;
   readonly isClosing: () => boolean;
+  /** Whether the data of the last stop may still be missing. */
+  readonly isLoading?: () => boolean;
 }
 
 const MAX_REPORT_LENGTH = 500;
@@ -106,7 +108,8 @@ export class ClientRelay {
     }
     const { local, state } = this.#context;
     // A client of release 0.9.0 that saw a lower level would send requests that no member knows.
-    if (!local.hasQuorum || state.partitions.length === 0 || needsMigration(state)) {
+    const isCurrent = state.partitions.length > 0 && !needsMigration(state);
+    if (!local.hasQuorum || !isCurrent || this.#options.isLoading?.()) {
       return { type: "refused", why: "noMajority" };
     }
     const { order } = request;

@@ -8,8 +8,11 @@ import type { MemberContext } from "../../coordination/member_context.ts";
 import { within } from "../../../kit/scheduling/clock_waits.ts";
 import { jsonMethod } from "../../../transport/rpc/method.ts";
 
-/** The work that a member's shutdown is waiting for, in order. */
-export type Progress = "working" | "handlers" | "objects" | "done";
+/**
+ * The work that a member's shutdown is waiting for, in order. Only a copy that keeps a final backup
+ * goes on to `stopped`, in which it takes no more calls, and to `saving`.
+ */
+export type Progress = "working" | "handlers" | "objects" | "done" | "stopped" | "saving";
 
 /** `gone`: it refuses connections. `running`: it is not shutting down, or does not respond. */
 export type PeerStatus = Progress | "gone" | "running";

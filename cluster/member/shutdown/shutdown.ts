@@ -3,6 +3,7 @@ import { backendOf } from "../../coordination/coordination.ts";
 import type { Durability } from "../../coordination/strategy.ts";
 import { pause } from "../../../kit/scheduling/clock_waits.ts";
 import type { MemberRuntime } from "../member_runtime.ts";
+import { saveFinalBackup } from "./final_backup.ts";
 import { handOffPartitions, type Wait } from "./partitions.ts";
 import { PeerProgress, type PeerStatus, type Progress } from "./peer_progress.ts";
 import { type RequestDrain, SOCKETS_CLOSE_MS } from "./request_drain.ts";
@@ -44,9 +45,11 @@ export class Shutdown {
     const { clock, shutdown, strategy, options: { drainTimeoutMs } } = this.#runtime = runtime;
     this.#cause = cause;
     this.#requests = requests;
+    // The final backup waits for the end of a standby, so the peers can serve its calls until then.
+    const isWorking = () => shutdown.isRunning("callbacks") || runtime.backupFile !== undefined;
     this.#peers = new PeerProgress(
       runtime,
-      () => this.#progress ?? (shutdown.isRunning("callbacks") ? "working" : "done"),
+      () => this.#progress ?? (isWorking() ? "working" : "done"),
     );
     this.#successorDeadlineMs = clock.now() + drainTimeoutMs -
       Math.min(strategy.leaseMs, drainTimeoutMs / 4);
@@ -93,7 +96,17 @@ export class Shutdown {
       if (strategy.session !== 0 && strategy.hasQuorum) {
         const untilMs = clock.now() + strategy.leaseMs;
         await wait(() => canCommit(strategy) && requests.size > 0 && clock.now() < untilMs);
-        if (!limit.aborted) await stopLeading(runtime, permanent, waitWithQuorum);
+      }
+      if (runtime.backupFile !== undefined) {
+        await saveFinalBackup(runtime, runtime.backupFile, {
+          peers: this.#peers,
+          report: (progress) => this.#progress = progress,
+          handOff: () => this.#withDeadline(signal, (wait) => this.#handOff(permanent, wait)),
+          signal,
+        });
+      }
+      if (strategy.session !== 0 && strategy.hasQuorum && !limit.aborted) {
+        await stopLeading(runtime, permanent, waitWithQuorum);
       }
       if (runtime.failure !== undefined) return;
       if (limit.aborted && !signal?.aborted) {

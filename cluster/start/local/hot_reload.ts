@@ -27,6 +27,8 @@ const BACKUP_TIMEOUT_MS = 10_000;
 interface SavedData {
   readonly clusterName: string;
   readonly backup: Blob;
+  /** Whether the member saved it for the next start too. */
+  readonly isInFile: boolean;
 }
 
 /** Closes the member at an address. */
@@ -103,7 +105,9 @@ export class AddressClaim {
     try {
       const backup = this.#inherited?.backup;
       // Test data must not reach a cluster that has other members.
-      if (backup !== undefined && cluster.members.length === 1) {
+      // A member that saves its data has loaded it from the file.
+      const isLoaded = this.#inherited?.isInFile && internalsOf(cluster, "reload").savesData();
+      if (backup !== undefined && cluster.members.length === 1 && !isLoaded) {
         const restore = () => cluster.restore(backup.stream(), signal ? { signal } : {});
         await startStep(logger, "restoring the data of the member that it replaces", restore);
       }
@@ -139,7 +143,8 @@ export class AddressClaim {
     let failure: unknown;
     const save = async (): Promise<void> => {
       const stream = occupant.cluster.backup({ signal: AbortSignal.timeout(BACKUP_TIMEOUT_MS) });
-      saved = { clusterName, backup: await new Response(stream).blob() };
+      const isInFile = internalsOf(occupant.cluster, "reload").savesData();
+      saved = { clusterName, backup: await new Response(stream).blob(), isInFile };
     };
     const trySave = () => save().catch((error) => void (failure ??= error));
     // The second backup has the results of the running tasks, unless they outlast the close.

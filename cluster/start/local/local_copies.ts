@@ -89,7 +89,7 @@ export class LocalCopies {
    * @throws {Error} As {@link awaitSecret}.
    */
   async sharedSecret(candidate: string, signal?: AbortSignal): Promise<string | undefined> {
-    const kinds = await Promise.all((await this.#runningPorts()).map(async (port) => {
+    const kinds = await Promise.all((await this.runningPorts()).map(async (port) => {
       const [, addr = "", , , kind] = await this.#linesOf(this.#program.id, port);
       // 0.9.0 writes no kind. Its copies advertise loopback unless they have a secret.
       return kind || (isLoopbackAddr(addr) ? "none" : "given");
@@ -106,7 +106,12 @@ export class LocalCopies {
     return join(this.#program.directory, `${this.#program.id}.secret`);
   }
 
-  async #runningPorts(): Promise<readonly number[]> {
+  get programId(): string {
+    return this.#program.id;
+  }
+
+  /** The ports of this program's running copies. */
+  async runningPorts(): Promise<readonly number[]> {
     return await livePorts(
       (await this.#entries()).filter(({ program }) => program === this.#program.id),
     );
@@ -161,7 +166,7 @@ export class LocalCopies {
       discover: async () => {
         await this.#change(() => this.#restore());
         return await Promise.all(
-          (await this.#runningPorts()).map(async (port) =>
+          (await this.runningPorts()).map(async (port) =>
             await this.#addressOf(port) ?? hostPort(this.#host, port)
           ),
         );

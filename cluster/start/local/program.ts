@@ -64,8 +64,8 @@ function isCompiled(entry: string): boolean {
 }
 
 /** Creates the directory if it is missing. @throws {Error} When another user could write to it. */
-export async function ensurePrivate(directory: string): Promise<void> {
+export async function ensurePrivate(directory: string, variable: string = "TMPDIR"): Promise<void> {
   await mkdir(directory, { recursive: true, mode: 0o700 });
   if (isPrivate(await lstat(directory))) return;
-  throw new Error(`${directory} is not private to this user: remove it, or set TMPDIR`);
+  throw new Error(`${directory} is not private to this user: remove it, or set ${variable}`);
 }

@@ -21,6 +21,11 @@ export function onProcessExit(listener: ExitListener): () => void {
   };
 }
 
+/** Calls the listeners for an end that the runtime does not report, as by a signal. */
+export function notifyExit(): void {
+  notify(true);
+}
+
 function notify(isCertain: boolean): void {
   for (const listener of [...listeners]) {
     try {
@@ -33,10 +38,9 @@ function notify(isCertain: boolean): void {
 
 /** Deno runs `exit` listeners neither for `Deno.exit()` nor for an uncaught error. */
 function listen(): () => void {
-  const onExit = () => notify(true);
   if (!("Deno" in globalThis)) {
-    process.on("exit", onExit);
-    return () => process.off("exit", onExit);
+    process.on("exit", notifyExit);
+    return () => process.off("exit", notifyExit);
   }
   const onError = (defaultPrevented: boolean) => {
     if (!defaultPrevented && process.listenerCount("uncaughtException") === 0) notify(false);
@@ -53,10 +57,10 @@ function listen(): () => void {
     remove();
     for (const type of ERROR_EVENTS) addEventListener(type, onEvent);
   }, REORDER_INTERVAL_MS).unref();
-  addEventListener("unload", onExit);
+  addEventListener("unload", notifyExit);
   return () => {
     timers.clearInterval(reorder);
     remove();
-    removeEventListener("unload", onExit);
+    removeEventListener("unload", notifyExit);
   };
 }

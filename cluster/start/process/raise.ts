@@ -43,6 +43,11 @@ export async function raise(signal: NodeJS.Signals): Promise<void> {
   process.kill(process.pid, signal);
 }
 
+/** Whether this is `bun --watch`, which replaces the process as soon as the SIGTERM listeners return. */
+export function isWatchedByBun(): boolean {
+  return "Bun" in globalThis && globalThis.process.execArgv.includes("--watch");
+}
+
 /** Deno has no API for its own flags, so only Linux can rule a watcher out. */
 function mayBeWatched(): boolean {
   if (!("Deno" in globalThis)) return false;

@@ -15,7 +15,8 @@ import { closeWithListeners } from "../../member/shutdown/listener_drain.ts";
 import type { CloseOptions } from "../../member/shutdown/request_drain.ts";
 import { awaitStandbyEnd } from "../../member/shutdown/standby.ts";
 import { hasData, lastReplicaCount } from "../../member/shutdown/successors.ts";
-import { noteSignal, raise } from "./raise.ts";
+import { notifyExit } from "./process_exit.ts";
+import { isWatchedByBun, noteSignal, raise } from "./raise.ts";
 import {
   addMemberListener,
   type DenoListeners,
@@ -83,13 +84,16 @@ export function closeOnSignals(
   const onSignal = (signal: typeof SIGNALS[number]) => {
     noteSignal(signal);
     const kind = program.receive(signal, first === undefined);
+    const savesData = internalsOf(cluster, "close").savesData();
+    if (savesData && signal === "SIGTERM" && isWatchedByBun()) notifyExit();
     if (first === undefined) {
       announceClosing(internalsOf(cluster, "close"));
       if (mounted !== undefined && kind === "handled") return stop();
       const runtime = runtimeOf(cluster);
       const isCtrlC = signal === "SIGINT" && isatty(0);
       // Decided now: members that get the signal together are not restarting.
-      const awaitsPeer = !isCtrlC && runtime !== undefined && expectsRestartingPeer(runtime);
+      const awaitsPeer = !isCtrlC && !savesData && runtime !== undefined &&
+        expectsRestartingPeer(runtime);
       first = { awaitsPeer, isCtrlC };
       internalsOf(cluster, "close").signalled(signal);
       if (kind !== "handled") fatal = signal;
@@ -101,6 +105,8 @@ export function closeOnSignals(
       close();
     } else if (signal === "SIGINT") {
       if (kind === "unhandled") fatal = signal;
+      // One Ctrl-C arrives twice under `npm start`.
+      if (savesData && fatal !== undefined) notifyExit();
       force.abort();
       close();
       end();

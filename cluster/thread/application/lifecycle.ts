@@ -50,6 +50,8 @@ import { countInWindow } from "../../store/caller/window_counts.ts";
 
 /** How long an exiting process waits for its engine to tell the peers. */
 const EXIT_WAIT_MS = 1_000;
+/** How much longer it waits for an engine that saves its data. */
+const SAVE_WAIT_MS = 60_000;
 const STAGE_POLL_MS = 10;
 
 /** Options of {@link ThreadLifecycle}. */
@@ -144,6 +146,7 @@ export class ThreadLifecycle implements MemberLifecycle {
       waiting: (promise) => this.waiting(promise),
       signalled: (signal) => this.runtime && this.#control.signalled(signal),
       standBy: () => this.#standBy(),
+      savesData: () => this.#shared.count(COUNTER.savesData) > 0,
       hasRunningJobs: async () =>
         this.runtime!.failure === undefined &&
         (this.runtime!.shutdown.isRunning("standby") || await this.#control.hasRunningJobs()),
@@ -316,7 +319,9 @@ export class ThreadLifecycle implements MemberLifecycle {
       shared: this.#shared,
     }, status);
     for (const attach of this.#startListeners.splice(0)) attach(runtime);
-    awaitPartitionTable(runtime).then(() => this.early.release(), () => {}).catch(runtime.fail);
+    if (this.#shared.count(COUNTER.loadsData) === 0) {
+      awaitPartitionTable(runtime).then(() => this.early.release(), () => {}).catch(runtime.fail);
+    }
     if (this.simulatedHost === undefined) {
       this.#undo.push(onProcessExit((isCertain) => this.#exit(runtime, isCertain)));
     }
@@ -355,6 +360,7 @@ export class ThreadLifecycle implements MemberLifecycle {
     this.#control.announceExit(isCertain);
     this.#flush();
     Atomics.wait(counters, COUNTER.exited, 0, EXIT_WAIT_MS);
+    Atomics.wait(counters, COUNTER.exited, 2, SAVE_WAIT_MS);
   }
 
   #died(cause: unknown): void {

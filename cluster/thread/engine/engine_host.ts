@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { saveAtOnce } from "../../member/shutdown/final_backup.ts";
 import { announceExit } from "../../coordination/exits.ts";
 import type { CallOptions } from "../../../kit/calls.ts";
 import type { LogFields, Logger } from "../../../kit/logger.ts";
@@ -138,6 +139,10 @@ export class EngineHost implements Control {
 
   announceExit(isCertain: boolean): void {
     const { counters } = this.#options.shared;
+    if (isCertain && this.#runtime.backupFile !== undefined) {
+      Atomics.store(counters, COUNTER.exited, 2);
+      saveAtOnce(this.#runtime);
+    }
     if (isCertain) this.#runtime.calls.stop();
     announceExit(this.#runtime);
     Atomics.store(counters, COUNTER.exited, 1);
@@ -227,6 +232,9 @@ export class EngineHost implements Control {
     engineInternalsOf(cluster, "start").onStart((runtime) => {
       runtime.implementations.set(CACHE_SOURCE.name, implement(CACHE_SOURCE, cacheSourceOf));
       this.#application.addMetrics(this.#metrics.add(lifecycle.http.serviceMetrics));
+      const { counters } = this.#options.shared;
+      Atomics.store(counters, COUNTER.savesData, Number(runtime.backupFile !== undefined));
+      Atomics.store(counters, COUNTER.loadsData, Number(runtime.backupFile?.isPending === true));
       this.#feed.attach(lifecycle);
       monitor.attach(runtime);
       relayLeaderships(runtime, this.#application, this.#options.shared, "application");

@@ -51,5 +51,6 @@ if (WORKERS && workers.isPrimary) {
       if (DRAIN === "close") await cluster.close();
     });
   if (DRAIN === "close" && "Deno" in globalThis) Deno.addSignalListener("SIGTERM", drain);
+  else if (DRAIN === "exit") process.once("SIGTERM", () => process.exit());
   else if (DRAIN) process.once("SIGTERM", drain);
 }

@@ -1,0 +1,169 @@
+/**
+ * The backup that keeps the data of unconfigured copies through a clean stop. When no copy stays,
+ * the controller saves it after the work of all has ended, and the others serve it until it has.
+ *
+ * @module
+ */
+import { wordOf } from "../../../kit/pure/words.ts";
+import { pause } from "../../../kit/scheduling/clock_waits.ts";
+import type { MemberRuntime } from "../member_runtime.ts";
+import type { PeerProgress, Progress } from "./peer_progress.ts";
+import { hasData, lastReplicaCount, stayingMembers } from "./successors.ts";
+
+const POLL_MS = 10;
+/** A handoff that has failed twice will not succeed. */
+const MAX_HANDOFFS = 2;
+
+/** A backup that is being written. Its methods are synchronous, so that they work at the process's exit. */
+export interface Draft {
+  write(bytes: Uint8Array): void;
+  /** Makes the file appear. */
+  commit(): void;
+  /** Does nothing after {@link commit}. */
+  discard(): void;
+}
+
+/** The backup's file, which all copies of a program see. */
+export interface BackupFile {
+  /** Whether a backup waits for its load. No other may replace it. */
+  readonly isPending: boolean;
+  /** Whether this copy has yet to see the end of a load. */
+  readonly isLoading: boolean;
+  /** Resolves once no backup is pending. @throws {Error} When the load fails, which keeps the file. */
+  load(runtime: MemberRuntime, signal: AbortSignal | undefined): Promise<void>;
+  /** Makes copies that start from now on wait until this one has closed. */
+  announceStop(): void;
+  /** Makes the next start report that the data was not saved. */
+  abandon(): void;
+  begin(): Draft;
+  /** Whether a copy runs that has none of these addresses. */
+  hasOtherCopy(addrs: readonly string[]): Promise<boolean>;
+}
+
+/** What {@link saveFinalBackup} needs of the shutdown. */
+export interface FinalBackupSteps {
+  readonly peers: Pick<PeerProgress, "statusOf">;
+  readonly report: (progress: Progress) => void;
+  readonly handOff: () => Promise<void>;
+  readonly signal: AbortSignal | undefined;
+}
+
+/** Resolves once the data is saved, is with a member that stays, or is reported as lost. */
+export async function saveFinalBackup(
+  runtime: MemberRuntime,
+  file: BackupFile,
+  steps: FinalBackupSteps,
+): Promise<void> {
+  // A client's write could otherwise be acknowledged after its partition has been read.
+  runtime.clients.close();
+  steps.report("stopped");
+  try {
+    await settle(runtime, file, steps);
+  } catch (error) {
+    if (!saveAtOnce(runtime)) reportLoss(runtime, file, error);
+  }
+}
+
+/** @throws {Error} The reason why the data is neither saved nor handed off. */
+async function settle(
+  runtime: MemberRuntime,
+  file: BackupFile,
+  { peers, report, handOff, signal }: FinalBackupSteps,
+): Promise<void> {
+  const { clock, strategy, options } = runtime;
+  // Work that hangs has used up the shutdown's own time, and must not cost the data.
+  const deadlineMs = clock.now() + options.drainTimeoutMs;
+  let [handoffs, operationalMs] = [0, clock.now()];
+  for (; hasData(runtime.state) && !file.isPending; await pause(clock, POLL_MS)) {
+    const statuses = othersOf(runtime).map((addr) => peers.statusOf(addr));
+    const stays = stayingMembers(runtime).some(({ addr, weight }) =>
+      weight > 0 && peers.statusOf(addr) === "running"
+    );
+    if (stays) {
+      // It has joined since the handoff.
+      const isNeeded = lastReplicaCount(runtime) > 0 || strategy.votes?.awaitsHandoff === true;
+      if (!isNeeded || handoffs++ === MAX_HANDOFFS) return;
+      await handOff();
+      continue;
+    }
+    signal?.throwIfAborted();
+    if (runtime.failure !== undefined) throw new Error("the member has failed");
+    if (statuses.includes(undefined)) continue;
+    file.announceStop();
+    if (strategy.hasQuorum) operationalMs = clock.now();
+    else if (
+      statuses.every((status) => status === "gone") ||
+      clock.now() - operationalMs > strategy.timing.failoverMs
+    ) throw new Error("no majority of the copies is left");
+    const isLate = clock.now() >= deadlineMs;
+    if (strategy.controller?.self !== true) {
+      if (isLate && !statuses.includes("saving")) throw new Error("the controller did not save it");
+    } else if (isLate || statuses.every((status) => status === "stopped" || status === "gone")) {
+      report("saving");
+      await save(runtime, file, signal).finally(() => report("stopped"));
+    }
+  }
+}
+
+/** Saves a backup, unless a copy that was starting meanwhile joins and can take the data. */
+async function save(
+  runtime: MemberRuntime,
+  file: BackupFile,
+  signal: AbortSignal | undefined,
+): Promise<void> {
+  const { clock, strategy } = runtime;
+  const before = othersOf(runtime);
+  const hasJoined = (): boolean => othersOf(runtime).some((addr) => !before.includes(addr));
+  const draft = file.begin();
+  try {
+    for await (const chunk of runtime.backups.chunks({ signal })) draft.write(chunk);
+    const known = runtime.state.members.map(({ addr }) => addr);
+    const untilMs = clock.now() + strategy.timing.requestMs;
+    const waits = (): boolean => !hasJoined() && !signal?.aborted && clock.now() < untilMs;
+    while (waits() && await file.hasOtherCopy(known)) await pause(clock, POLL_MS);
+    if (!hasJoined() && !file.isPending) draft.commit();
+  } finally {
+    draft.discard();
+  }
+}
+
+/**
+ * Saves the data of a copy that leads all of it, without a turn of the event loop: for a process
+ * that exits before its member has closed.
+ *
+ * @returns Whether nothing is left to do.
+ */
+export function saveAtOnce(runtime: MemberRuntime): boolean {
+  const { backupFile: file, state } = runtime;
+  if (file === undefined || !hasData(state) || file.isPending) return true;
+  const chunks = stayingMembers(runtime).length === 0 ? runtime.backups.localChunks() : undefined;
+  if (chunks === undefined) return false;
+  let draft: Draft | undefined;
+  try {
+    file.announceStop();
+    draft = file.begin();
+    for (const chunk of chunks) draft.write(chunk);
+    draft.commit();
+  } catch (error) {
+    reportLoss(runtime, file, error);
+  } finally {
+    draft?.discard();
+  }
+  return true;
+}
+
+function reportLoss(runtime: MemberRuntime, file: BackupFile, error: unknown): void {
+  // A copy that has handed off everything cannot tell what becomes of it.
+  if (lastReplicaCount(runtime) === 0) return;
+  file.abandon();
+  runtime.logger.error(
+    `cannot save the data for the next start (${wordOf(error)}): set CK_DIR to keep it on disk`,
+  );
+}
+
+/** The addresses of the other members that have a session. */
+function othersOf({ state, local }: MemberRuntime): readonly string[] {
+  return state.members.flatMap(({ id, addr, session }) =>
+    id !== local.member && session !== undefined ? addr : []
+  );
+}

@@ -1,0 +1,260 @@
+/**
+ * The files in which unconfigured copies keep their data between a clean stop and the next start.
+ * Each change is a rename, so no lock is needed:
+ *
+ * `PROGRAM.saving-PORT` → `PROGRAM.backup` → `PROGRAM.loading-PORT` → `PROGRAM.loaded`
+ *
+ * `PROGRAM.stopping-PORT` marks a copy that stops with all others. A port names the file's owner,
+ * and another copy takes over or removes the files of one that no longer runs.
+ *
+ * @module
+ */
+import {
+  closeSync,
+  fsyncSync,
+  openSync,
+  readdirSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from "node:fs";
+import { open, rename, rm, writeFile } from "node:fs/promises";
+import { homedir } from "node:os";
+import { isAbsolute, join } from "node:path";
+import { systemClock } from "../../../kit/clock.ts";
+import { errorCode } from "../../../kit/files/file_system.ts";
+import type { Logger } from "../../../kit/logger.ts";
+import { splitHostPort } from "../../../kit/pure/ip.ts";
+import { wordOf } from "../../../kit/pure/words.ts";
+import { pause } from "../../../kit/scheduling/clock_waits.ts";
+import { StoppedError } from "../../../kit/stopped_error.ts";
+import { backendOf } from "../../coordination/coordination.ts";
+import { ClusterError } from "../../coordination/errors.ts";
+import type { MemberRuntime } from "../../member/member_runtime.ts";
+import type { ResolvedOptions } from "../../member/resolved_options.ts";
+import type { BackupFile, Draft } from "../../member/shutdown/final_backup.ts";
+import { ensurePrivate } from "./program.ts";
+import { isTestRun } from "./test_run.ts";
+
+const POLL_MS = 25;
+const CHUNK_BYTES = 256 * 1024;
+
+/** The running copies of a program. */
+export interface Copies {
+  readonly programId: string;
+  runningPorts(): Promise<readonly number[]>;
+}
+
+/** The user's directory for state. Unlike the temporary one, it survives a reboot. */
+function stateDirectory(): string {
+  const { XDG_STATE_HOME = "", LOCALAPPDATA = "" } = globalThis.process.env;
+  const base = [XDG_STATE_HOME, LOCALAPPDATA].find((path) => isAbsolute(path));
+  return join(base ?? join(homedir(), ".local", "state"), "ck-cluster");
+}
+
+/**
+ * Prepares the access of an unconfigured copy that is to keep its data. If that is impossible, the
+ * log says so, and the copy runs without.
+ *
+ * @param copies Or why copies do not find each other.
+ */
+export async function openSavedData(
+  copies: Copies | string,
+  port: number,
+  { coordination, logger }: ResolvedOptions,
+  signal: AbortSignal | undefined,
+): Promise<SavedData | undefined> {
+  const { isMemoryChosen, hasConsensus = true } = backendOf(coordination)!;
+  if (isMemoryChosen || !hasConsensus || isTestRun()) return undefined;
+  try {
+    if (typeof copies === "string") throw new Error(copies);
+    const saved = new SavedData(stateDirectory(), copies, port, logger);
+    await saved.prepare(signal);
+    return saved;
+  } catch (error) {
+    signal?.throwIfAborted();
+    logger.warn(
+      `the data will end with the last copy (${
+        wordOf(error)
+      }): set CK_DIR to a directory to keep it, or to false`,
+    );
+  }
+}
+
+/** One copy's access to its program's saved data. */
+export class SavedData implements BackupFile {
+  isLoading: boolean = true;
+  readonly #directory: string;
+  readonly #copies: Copies;
+  readonly #logger: Logger;
+  readonly #port: number;
+  #stop: "announced" | "abandoned" | undefined;
+
+  constructor(directory: string, copies: Copies, port: number, logger: Logger) {
+    this.#port = port;
+    this.#directory = directory;
+    this.#copies = copies;
+    this.#logger = logger;
+  }
+
+  /**
+   * Waits for copies that are stopping together. This copy must not be registered yet.
+   *
+   * @throws {Error} When the directory cannot be written to, or is not private.
+   */
+  async prepare(signal: AbortSignal | undefined): Promise<void> {
+    await ensurePrivate(this.#directory, "XDG_STATE_HOME");
+    await writeFile(join(this.#directory, ".gitignore"), "*\n"); // a home can be a repository
+    for (;; await pause(systemClock(), POLL_MS)) {
+      signal?.throwIfAborted();
+      const owned = this.#files().filter(({ kind }) => kind === "stopping" || kind === "saving");
+      if (owned.length === 0) return;
+      const running = await this.#copies.runningPorts();
+      if (owned.some(({ port }) => running.includes(port))) continue;
+      // A copy that has just closed has removed its own.
+      const left = this.#files().filter(({ path }) => owned.some((one) => one.path === path));
+      if (left.length > 0 && running.length === 0 && !this.isPending) {
+        this.#logger.error(
+          "the last stop was cut short before its data was saved, so this cluster starts empty: give a stop more time, or set CK_DIR to keep the data on disk",
+        );
+      }
+      for (const { path } of left) await rm(path, { force: true });
+    }
+  }
+
+  get isPending(): boolean {
+    return this.#pending() !== undefined;
+  }
+
+  async load(runtime: MemberRuntime, signal: AbortSignal | undefined): Promise<void> {
+    const loading = this.#path(`loading-${this.#port}`);
+    for (let file; (file = this.#pending()); await pause(systemClock(), POLL_MS)) {
+      signal?.throwIfAborted();
+      if (runtime.driver.isClosed) throw new StoppedError("start");
+      if (file.port !== this.#port && (await this.#copies.runningPorts()).includes(file.port)) {
+        continue;
+      }
+      const isTaken = await rename(file.path, loading).then(() => true, (error) => {
+        if (errorCode(error) === "ENOENT") return false; // another copy was first
+        throw error;
+      });
+      if (!isTaken) continue;
+      await this.#restore(runtime, loading, file.kind === "loading", signal);
+      break;
+    }
+    this.isLoading = false;
+  }
+
+  announceStop(): void {
+    if (this.#stop !== undefined) return;
+    this.#stop = "announced";
+    try {
+      writeFileSync(this.#path(`stopping-${this.#port}`), "", { mode: 0o600 });
+    } catch {
+      // The save fails for the same cause, and reports it.
+    }
+  }
+
+  abandon(): void {
+    this.announceStop();
+    this.#stop = "abandoned";
+  }
+
+  begin(): Draft {
+    const path = this.#path(`saving-${this.#port}`);
+    rmSync(path, { force: true }); // an exit has interrupted its writer
+    let file: number | undefined = openSync(path, "wx", 0o600);
+    const close = (): void => {
+      if (file !== undefined) closeSync(file);
+      file = undefined;
+    };
+    return {
+      write: (bytes) => writeFileSync(file!, bytes),
+      commit: () => {
+        fsyncSync(file!);
+        close();
+        renameSync(path, this.#path("backup"));
+        this.#logger.info("saved the data for the next start", { file: this.#path("backup") });
+      },
+      discard() {
+        close();
+        rmSync(path, { force: true });
+      },
+    };
+  }
+
+  async hasOtherCopy(addrs: readonly string[]): Promise<boolean> {
+    const known = addrs.map((addr) => splitHostPort(addr)?.port);
+    const running = await this.#copies.runningPorts().catch(() => []);
+    return running.some((port) => !known.includes(port));
+  }
+
+  /** Lets waiting copies start. This copy must no longer be registered, and still hold its port. */
+  async close(): Promise<void> {
+    if (this.#stop === "announced") await rm(this.#path(`stopping-${this.#port}`), { force: true });
+  }
+
+  async #restore(
+    { backups, logger }: MemberRuntime,
+    path: string,
+    isResumed: boolean,
+    signal: AbortSignal | undefined,
+  ): Promise<void> {
+    const backup = this.#path("backup");
+    try {
+      await using file = await open(path);
+      const ageS = Math.max(0, Math.round((Date.now() - (await file.stat()).mtimeMs) / 1_000));
+      logger.warn(
+        `loading the data that the last stop saved ${ageS} s ago in ${backup}; CK_DIR=false starts empty`,
+      );
+      await backups.load(async () => {
+        const { buffer, bytesRead } = await file.read(new Uint8Array(CHUNK_BYTES), 0, CHUNK_BYTES);
+        return bytesRead === 0 ? undefined : buffer.subarray(0, bytesRead);
+      }, { signal });
+    } catch (cause) {
+      const reason = cause instanceof ClusterError ? cause.reason : undefined;
+      // No copy has served yet, so that is the data of a load which ended just before its copy did.
+      if (!isResumed || reason !== "notEmpty") {
+        await rename(path, backup);
+        if (signal?.aborted || cause instanceof StoppedError) throw cause;
+        const message = `Cannot start as the data of the last stop does not load (${
+          wordOf(cause)
+        }): correct that, or move ${backup} away to start without it`;
+        throw reason ? new ClusterError(reason, message, { cause }) : new Error(message, { cause });
+      }
+    }
+    await rename(path, this.#path("loaded"));
+  }
+
+  #pending(): SavedFile | undefined {
+    return this.#files().find(({ kind }) => kind === "backup" || kind === "loading");
+  }
+
+  #files(): readonly SavedFile[] {
+    return namesIn(this.#directory).flatMap((name) => {
+      const [, id, kind = "", port] = /^(\w+)\.([a-z]+)(?:-(\d+))?$/.exec(name) ?? [];
+      const path = join(this.#directory, name);
+      return id === this.#copies.programId ? { path, kind, port: Number(port) } : [];
+    });
+  }
+
+  #path(ending: string): string {
+    return join(this.#directory, `${this.#copies.programId}.${ending}`);
+  }
+}
+
+interface SavedFile {
+  readonly path: string;
+  readonly kind: string;
+  /** `NaN` if the file has no owner. */
+  readonly port: number;
+}
+
+/** A directory that was removed meanwhile fails the save, which reports it. */
+function namesIn(directory: string): readonly string[] {
+  try {
+    return readdirSync(directory);
+  } catch {
+    return [];
+  }
+}
