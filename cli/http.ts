@@ -4,10 +4,11 @@
  * @module
  */
 import { Buffer } from "node:buffer";
-import { type IncomingMessage, request as httpRequest } from "node:http";
+import { Agent, type IncomingMessage, request as httpRequest } from "node:http";
 import { request as httpsRequest } from "node:https";
 import { duration } from "../dashboard/core/words.ts";
 import { abortable } from "@std/async";
+import { isLoopbackAddr } from "../kit/pure/ip.ts";
 import { timeout } from "../kit/scheduling/system_timeouts.ts";
 
 /** Far more than the status of the largest cluster. */
@@ -33,9 +34,12 @@ export interface JsonResponse {
 export async function exchange(url: string, options: ExchangeOptions): Promise<JsonResponse> {
   const { authorization, body, tls, timeoutMs, signal } = options;
   signal.throwIfAborted();
-  const request = (url.startsWith("https:") ? httpsRequest : httpRequest)(url, {
+  const isSecure = url.startsWith("https:");
+  // Deno would hand a request for loopback to HTTP_PROXY, and with it the secret.
+  const isDirect = !isSecure && isLoopbackAddr(new URL(url).host);
+  const request = (isSecure ? httpsRequest : httpRequest)(url, {
     ...tls,
-    agent: false,
+    agent: isDirect && new Agent({ proxyEnv: {} }),
     method: body === undefined ? "GET" : "POST",
     headers: {
       accept: "application/json",

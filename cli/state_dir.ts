@@ -43,6 +43,9 @@ function variableSecret(): LocatedSecret | undefined {
   return { secret: oneLine(trimSecret(value), at), at };
 }
 
+/** The secrets of `--secret-file`, which may be a pipe that can be read only once. */
+const namedSecrets = new WeakMap<Invocation, string>();
+
 function fileSecret(path: string): string {
   return oneLine(readTextFile(path).trim(), path);
 }
@@ -68,7 +71,10 @@ export function hasSecret(invocation: Invocation): boolean {
  */
 export function secretOf(invocation: Invocation): string {
   const named = invocation.text("secret-file");
-  const given = named === undefined ? variableSecret()?.secret : fileSecret(named);
+  if (named !== undefined && !namedSecrets.has(invocation)) {
+    namedSecrets.set(invocation, fileSecret(named));
+  }
+  const given = namedSecrets.get(invocation) ?? variableSecret()?.secret;
   if (given !== undefined) return given;
   const path = defaultSecretFile(invocation);
   if (path !== undefined) return fileSecret(path);

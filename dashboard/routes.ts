@@ -11,7 +11,7 @@ import { routePattern } from "./matched_routes.ts";
 export type ReadGuard = (c: Context) => Response | undefined;
 
 /** The guard of routes that everyone may read. */
-export const admitAll: ReadGuard = () => undefined;
+export function admitAll(): undefined {}
 
 /** Whether a request names a type, and does not rule it out with `q=0`. */
 function accepts(c: Context, type: string): boolean {

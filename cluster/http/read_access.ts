@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { Context, MiddlewareHandler } from "hono";
+import type { Context, Next } from "hono";
 import type { ReadGuard } from "../../dashboard/routes.ts";
 import { readOnlyToken } from "../../transport/secure/keys.ts";
 import { hasVerifiedClient, isLocalRequest } from "../../transport/secure/route_guard.ts";
@@ -33,10 +33,10 @@ export function callerOf({ req: { raw }, env }: Context): Caller {
 }
 
 /** For a port that is bound to loopback. A mounted member cannot know where its server listens. */
-export const trustLocalCallers: MiddlewareHandler = (c, next) => {
+export function trustLocalCallers(c: Context, next: Next): Promise<void> {
   if (callerOf(c) === "local") knownCallers.set(c.req.raw, "trusted");
   return next();
-};
+}
 
 /** Admits an accepted secret, its read-only token, or a trusted caller. */
 export function readGuard(
