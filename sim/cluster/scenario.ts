@@ -62,6 +62,8 @@ export interface Scenario {
   readonly minMembers?: number;
   /** Draws the number of machines, up to 10. @default {mostly 3 to 6} */
   members?(streams: Streams): number;
+  /** Draws the number of machines that all members list as their seeds. @default {3} */
+  seeds?(streams: Streams): number;
   /** The fraction of seeds in which members have disks. @default {0.35} */
   readonly diskChance?: number;
   /** The duration of the random faults, in virtual milliseconds. @default {12000} */

@@ -28,6 +28,8 @@ export class ClusterWorld {
   readonly counts: Record<string, number> = {};
   readonly random: Prng;
   readonly slots: readonly Slot[];
+  /** The addresses that every member is started with. */
+  readonly seeds: readonly string[];
   readonly living: Map<string, Process> = new Map();
   /** Persistent storage by address; `undefined` without persistence. */
   readonly disks: Map<string, PersistentStorage> | undefined;
@@ -68,6 +70,7 @@ export class ClusterWorld {
       addr: `10.0.0.${i + 1}:1`,
       weight: withIdle && i % 3 === 2 ? 0 : 1,
     }));
+    this.seeds = this.slots.slice(0, scenario.seeds?.(this.streams) ?? 3).map(({ addr }) => addr);
     this.disks = this.chance(scenario.diskChance ?? 0.35) ? new Map() : undefined;
     this.#checker = new Checker({
       living: () =>
@@ -155,11 +158,6 @@ export class ClusterWorld {
   reaches(from: string, to: string): boolean {
     if (this.remoteSite.has(from) !== this.remoteSite.has(to)) return false;
     return this.#cut.size === 0 || !this.#cut.has(`${from} ${to}`);
-  }
-
-  /** The addresses that every member is started with. */
-  get seeds(): readonly string[] {
-    return this.slots.slice(0, 3).map(({ addr }) => addr);
   }
 
   /** Whether a split brain was unavoidable. */
