@@ -90,6 +90,17 @@ export async function connect<M extends object>(
   };
 }
 
+/** A member has responded with an error. */
+export class Refusal extends Failure {
+  /** As in `ClusterError`. */
+  readonly reason: string;
+
+  constructor({ reason, message }: { readonly reason: string; readonly message: string }) {
+    super("failed", message);
+    this.reason = reason;
+  }
+}
+
 /** Sends commands to a member. */
 export class Operator {
   /** Names the cluster for a prompt. */
@@ -135,7 +146,7 @@ export class Operator {
           throw new Failure("failed", `${error.message}. It may still be carried out`);
         });
         if (ArrayBuffer.isView(message)) chunks.push(message);
-        else if (message.type === "error") throw new Failure("failed", message.message);
+        else if (message.type === "error") throw new Refusal(message);
         else if (message.type !== "result") return;
         else yield JSON.parse(Buffer.concat(chunks.splice(0)).toString());
       }

@@ -6,9 +6,12 @@
 import type { PartitionId } from "./coordination/placement/mod.ts";
 import { isMoving, Rebalancer } from "./coordination/core/replicas/rebalancer.ts";
 import { canHostReplicas } from "./coordination/core/replicas/planning.ts";
+import { missingMembers } from "./coordination/core/health/shortfall.ts";
 import { displacedIds } from "./coordination/core/replicas/displaced.ts";
-import { awaitsAbsentDisk } from "./coordination/core/replicas/recovery.ts";
+import { awaitsAbsentDisk, partitionsOnlyOn } from "./coordination/core/replicas/recovery.ts";
 import {
+  departureOf,
+  memberId,
   memberNamed,
   nameOf,
   type PartitionRecord,
@@ -50,24 +53,38 @@ export async function drain(
   }
 }
 
-/** Removes a member that is down, and gives up the replicas in its former directories. */
+/** Removes a member that is down or evicted, and gives up the replicas in its former directories. */
 export async function remove(
   runtime: Engine,
   name: string,
-  signal?: AbortSignal,
+  { force, signal }: { readonly force: boolean; readonly signal?: AbortSignal | undefined },
 ): Promise<void> {
+  const { length } = force ? [] : partitionsOnlyOn(runtime.state, name);
+  if (length > 0) {
+    throw new ClusterError(
+      "lastHolder",
+      `Cannot remove ${name} as it may have the only copy of the data of ${length} of ${runtime.state.partitions.length} partitions: start it again with its data, or use 'force' to give that up`,
+    );
+  }
   const evict = (member: string) =>
     runtime.propose({ type: "evict", member, reason: "removed", atMs: 0 }, signal);
   const known = memberNamed(runtime.state, name);
   const former = displacedIds(runtime.state, name);
   for (const id of former) await evict(id);
   if (former.length > 0 && (known === undefined || known.session !== undefined)) return;
-  if (known === undefined) throw noMember(name);
-  const outcome = await evict(known.id);
+  const departed = departureOf(runtime.state, name);
+  const isMissing = missingMembers(runtime.state).includes(name);
+  if (known === undefined && !isMissing) {
+    if (departed?.reason === "evicted") return;
+    throw noMember(name);
+  }
+  const outcome = await evict(known?.id ?? memberId(name, departed?.incarnation ?? 0));
   if (outcome.done || former.length > 0) return;
-  throw outcome.reason === "alive"
-    ? new ClusterError("alive", `Cannot remove ${name} as it is live: call leave() on that member`)
-    : noMember(name);
+  if (outcome.reason === "alive") {
+    throw new ClusterError("alive", `Cannot remove ${name} as it is live: call leave() on that member`);
+  }
+  // A replacement, or an earlier attempt whose response was lost, may have ended the shortfall.
+  if (!isMissing || missingMembers(runtime.state).includes(name)) throw noMember(name);
 }
 
 /** Transfers a leadership to the given replica, after any pending handoff. */

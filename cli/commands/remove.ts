@@ -1,16 +1,21 @@
+import { confirm } from "../confirm.ts";
 import type { Outcome } from "../failure.ts";
 import type { Invocation } from "../invocation.ts";
-import { Operator } from "../member_connection.ts";
+import { Operator, Refusal } from "../member_connection.ts";
 import { Remote } from "../remote.ts";
-import { print, printable, printJson } from "../terminal.ts";
+import { note, print, printable, printJson } from "../terminal.ts";
 
 /** `remove MEMBER`. The cluster refuses if that member is live, unless partitions wait for its former directory. */
 export async function remove(invocation: Invocation): Promise<Outcome> {
   const member = invocation.argument;
-  await (await Operator.of(invocation)).result({
-    type: "admin",
-    path: "/remove",
-    body: { member },
+  const operator = await Operator.of(invocation);
+  const send = (body: object) => operator.result({ type: "admin", path: "/remove", body });
+  // The first request has no `force`, which a member of 0.9.0 would refuse.
+  await send({ member }).catch(async (error) => {
+    if (!(error instanceof Refusal && error.reason === "lastHolder")) throw error;
+    note([printable(`${error.message.replace(/: start it .*/, "")}.`)]);
+    await confirm(invocation, `Give up that data in ${operator.subject}?`);
+    await send({ member, force: true });
   });
   if (invocation.has("json")) printJson({ removed: member });
   else if (await isRunning(invocation, member)) {

@@ -23,7 +23,7 @@ export interface ClusterReader extends ClusterView {
 /** Read access and the operations of the admin API. */
 export interface ClusterAdmin extends ClusterReader {
   drain(member: string, options: CallOptions): Promise<void>;
-  remove(member: string, options: CallOptions): Promise<void>;
+  remove(member: string, options: CallOptions & { readonly force?: boolean }): Promise<void>;
   transferLeadership(of: string | PartitionId, to: string, options: CallOptions): Promise<void>;
   rebalance(options: CallOptions & { readonly dryRun: boolean }): Promise<Rebalance>;
   pauseRebalancing(forMs: number, options: CallOptions): Promise<void>;

@@ -159,7 +159,7 @@ export class Controller {
         });
       }
       case "command": {
-        const { command } = request;
+        const command = this.#term.commandFor(this.#options.state(), request.command);
         const outcome = await this.#propose(
           "atMs" in command ? { ...command, atMs: this.#options.wallMs() } : command,
         );
@@ -268,7 +268,7 @@ export class Controller {
       type: "open",
       member,
       processId,
-      profile,
+      profile: { ...profile, ...this.#term?.annotations(state(), member, atMs) },
       atMs,
       ...(quarantine !== undefined && { quarantine }),
     });
@@ -286,15 +286,16 @@ export class Controller {
    * if it is renewed.
    */
   async #join(request: JoinRequest): Promise<ControllerResponse> {
-    const { state, clock } = this.#options;
+    const { state, clock, wallMs } = this.#options;
     const { cluster, partitions, hash } = state();
-    const { member, profile } = request;
+    const { member } = request;
     const verdict = this.#term!.checkJoin(
       state(),
-      { ...request, addr: profile.addr },
+      { ...request, addr: request.profile.addr },
       clock.now(),
     );
     if (verdict !== undefined) return verdict;
+    const profile = { ...request.profile, ...this.#term!.annotations(state(), member, wallMs()) };
     const outcome = await this.#propose({ type: "join", member, profile });
     if (outcome === undefined) return this.#redirect();
     if (!outcome.done) return { type: "wait" };

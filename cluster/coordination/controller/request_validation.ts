@@ -63,6 +63,8 @@ const isProfile = shape({
   onProbation: optional(isFlag),
   origin: optional(isCount),
   isGone: absent,
+  joinedMs: absent,
+  shortfall: absent,
   session: absent,
   quarantine: absent,
 });

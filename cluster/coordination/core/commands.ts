@@ -6,6 +6,7 @@
  */
 import type { RequestOrder } from "../../../kit/pure/request_order.ts";
 import type {
+  Annotations,
   MemberId,
   Move,
   PolicyKind,
@@ -41,7 +42,7 @@ export interface BootstrapCommand {
 export interface Join {
   readonly type: "join";
   readonly member: MemberId;
-  readonly profile: Profile;
+  readonly profile: Profile & Annotations;
 }
 
 /** Opens a session, for a new process or after the previous session expired. */
@@ -49,7 +50,7 @@ export interface Open {
   readonly type: "open";
   readonly member: MemberId;
   readonly processId: string;
-  readonly profile: Profile;
+  readonly profile: Profile & Annotations;
   readonly atMs: number;
   readonly quarantine?: Quarantine;
 }
@@ -138,7 +139,7 @@ export interface Update extends Ordered {
   readonly type: "update";
   readonly name: string;
   /** Every release copies these fields to the member's record, also those that it does not know. */
-  readonly profile: Partial<Profile> & { readonly isGone?: true };
+  readonly profile: Partial<Profile> & Annotations & { readonly isGone?: true };
 }
 
 /** Starts the handoff of a member's replicas, or only of its leaderships. */

@@ -7,6 +7,7 @@ import { assert } from "../../../kit/pure/assert.ts";
 import { trimOldest } from "../../../kit/pure/trim_oldest.ts";
 import type { Command, End, Evict } from "./commands.ts";
 import { Quarantines } from "./health/quarantines.ts";
+import { missingMembers, ShortfallTracker } from "./health/shortfall.ts";
 import { isNameOfDirectory, liveHoldersBeside, replacementObstacle } from "./replicas/displaced.ts";
 import { Rebalancer } from "./replicas/rebalancer.ts";
 import { isEvictable } from "./replicas/recovery.ts";
@@ -15,6 +16,8 @@ import type { MemoryReport } from "./replicas/partition_sizes.ts";
 import { ZoneLimits } from "./replicas/zone_limits.ts";
 import { ExpiryTracker } from "./sessions/session_expiry.ts";
 import {
+  type Annotations,
+  departureOf,
   incarnationOf,
   type MemberId,
   memberNamed,
@@ -75,6 +78,8 @@ interface Renewal extends Requester {
 /** One controller term. `nowMs` is always monotonic. */
 export class ControllerTerm {
   readonly #leaseMs: number;
+  readonly #beganMs: number;
+  readonly #shortfall = new ShortfallTracker();
   readonly #sessions: ExpiryTracker<number>;
   readonly #down: ExpiryTracker<string>;
   readonly #revocations: ExpiryTracker<string>;
@@ -103,6 +108,7 @@ export class ControllerTerm {
     nowMs: number,
   ) {
     this.#leaseMs = leaseMs;
+    this.#beganMs = nowMs;
     const { renewalMs } = timingOf(leaseMs);
     this.#sessions = new ExpiryTracker(leaseMs, renewalMs, nowMs);
     this.#down = new ExpiryTracker(evictAfterMs, renewalMs, nowMs);
@@ -180,6 +186,24 @@ export class ControllerTerm {
   /** The quarantine in which a member's next session starts, if any. */
   admit(state: State, member: MemberId, nowMs: number): Quarantine | undefined {
     return this.#quarantines.admit(state, member, nowMs);
+  }
+
+  /** The fields that a `join` or `open` must keep, since each replaces the member's record. */
+  annotations(state: State, member: MemberId, wallMs: number): Annotations {
+    const { joinedMs } = memberNamed(state, nameOf(member)) ?? { joinedMs: Math.round(wallMs) };
+    const shortfall = this.#shortfall.current(state);
+    return { ...joinedMs !== undefined && { joinedMs }, ...shortfall && { shortfall } };
+  }
+
+  /** The command to commit for a member's request. The removal of an evicted member only ends the wait for it. */
+  commandFor(state: State, command: Command): Command {
+    if (command.type !== "evict" || command.reason !== "removed") return command;
+    const name = nameOf(command.member);
+    const { incarnation } = departureOf(state, name) ?? {};
+    const isEvicted = incarnation === undefined || incarnation === incarnationOf(command.member);
+    if (!isEvicted || !missingMembers(state).includes(name)) return command;
+    this.#shortfall.dismiss(state, name);
+    return this.#shortfall.next(state) ?? command;
   }
 
   /** Why a member cannot join now, or `undefined` if it can. */
@@ -274,6 +298,15 @@ export class ControllerTerm {
     }
     if (revoked !== undefined) return revoked;
     if (gone !== undefined) {
+      const member = memberOf(state, gone)!;
+      // A re-bootstrap ends sessions without a time.
+      const { lastSeenMs = wallMs - (nowMs - this.#beganMs) } = member;
+      this.#shortfall.evicting(state, member, lastSeenMs - CLOCK_SLACK_MS, this.#leaseMs);
+    }
+    // The record comes first, so that no state between it and the eviction looks healthy.
+    const annotation = this.#shortfall.next(state);
+    if (annotation !== undefined) return annotation;
+    if (gone !== undefined) {
       return this.evict(state, { member: gone, reason: "evicted", atMs: wallMs });
     }
     const level = dueUpgrade(state);
@@ -326,6 +359,8 @@ export class ControllerTerm {
 }
 
 const MAX_REMEMBERED = 1_024;
+/** The last contact of an inherited session is the start of the term, and a replacement can join in that millisecond. */
+const CLOCK_SLACK_MS = 50;
 
 function otherSettings(state: State, { partitions, hash }: Requester): Verdict | undefined {
   const { length } = state.partitions;

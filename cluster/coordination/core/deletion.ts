@@ -19,7 +19,7 @@ export type Proof =
   /** The database has confirmed each of its commits since that version. */
   | { readonly reason: "persisted"; readonly sinceVersion: number }
   /** An operator has given it up. */
-  | { readonly reason: "operator"; readonly command: "remove" | "recover" }
+  | { readonly reason: "operator"; readonly command: "recover" }
   /** A copy of it, or of all that the leader's history lacks, is on the disk before the deletion is. */
   | { readonly reason: "setAside" };
 

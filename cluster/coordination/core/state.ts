@@ -59,8 +59,27 @@ export type Quarantine =
   /** Its sessions keep expiring, so this one must first last for `forMs`. */
   | { readonly cause: "crashLoop"; readonly failures: number; readonly forMs: number };
 
+/** Evictions that have left the cluster too small. See `health/shortfall.ts`. */
+export interface Shortfall {
+  /** Of the members' copies, the highest counts. */
+  readonly revision: number;
+  /** Their names; empty once the shortfall has ended. */
+  readonly evicted: readonly string[];
+  /** The number of members before the crash. */
+  readonly members: number;
+  /** The number of those that had a weight. */
+  readonly holders: number;
+}
+
+/** The fields that the controller adds to a member's profile. A controller of 0.9.0 adds none. */
+export interface Annotations {
+  /** When a member of this name joined, in the controller's wall time. */
+  readonly joinedMs?: number;
+  readonly shortfall?: Shortfall;
+}
+
 /** A member. */
-export interface MemberRecord extends Profile {
+export interface MemberRecord extends Profile, Annotations {
   readonly id: MemberId;
   readonly name: string;
   /** `undefined`: it is down. */

@@ -7,10 +7,11 @@ import { StoppedError } from "../../../kit/stopped_error.ts";
 import type { Node } from "../../../membership/node.ts";
 import { Protocols } from "../../../transport/protocols/protocols.ts";
 import { ANNOUNCEMENT } from "../codec.ts";
-import type { Command, Outcome } from "../core/commands.ts";
+import type { Command, Outcome, Update } from "../core/commands.ts";
+import { ShortfallTracker } from "../core/health/shortfall.ts";
 import { MIN_PROTOCOL } from "../core/levels.ts";
 import { isOldPeer } from "../core/migration.ts";
-import type { MemberId, Profile, State } from "../core/state.ts";
+import { type MemberId, nameOf, NO_STATE, type State } from "../core/state.ts";
 import { ClusterError } from "../errors.ts";
 import {
   type Announcement,
@@ -19,7 +20,7 @@ import {
   parseAnnouncement,
 } from "./core/announcement.ts";
 import { MemberRoster } from "./core/roster.ts";
-import { idOf, OWN_SESSION, StateBuilder } from "./core/state.ts";
+import { idOf, type KnownMember, OWN_SESSION, StateBuilder } from "./core/state.ts";
 import { GossipJoin } from "./join.ts";
 import { JsonRpc } from "../../../transport/rpc/json/json_rpc.ts";
 import type { Strategy, StrategyOptions } from "../strategy.ts";
@@ -30,6 +31,8 @@ const KEY = "member";
 const REQUEST_TIMEOUT_MS = 5_000;
 /** This strategy's leases never expire, but timers need a finite value. */
 const LEASE_MS = 3_600_000;
+/** The failure detector reports a crash within about this long. */
+const DETECTION_MS = 10_000;
 
 /** One member of a `gossip()` cluster. */
 export class GossipStrategy implements Strategy {
@@ -48,10 +51,12 @@ export class GossipStrategy implements Strategy {
   readonly #roster: MemberRoster;
   /** Partitions whose local replica is complete. */
   readonly #whole = new Set<number>();
+  readonly #shortfall = new ShortfallTracker();
+  #state = NO_STATE;
   #node: Node | undefined;
   #layout: Layout;
   #started = false;
-  #changes: Partial<Profile> = {};
+  #changes: Update["profile"] = {};
   #leaving = false;
   #cancel: () => void = () => {};
 
@@ -141,6 +146,8 @@ export class GossipStrategy implements Strategy {
       this.#changes = { ...this.#changes, ...command.profile };
     } else if (command.type === "markInSync") {
       for (const [partition] of command.replicas) this.#whole.add(partition);
+    } else if (command.type === "evict") {
+      this.#shortfall.dismiss(this.#state, nameOf(command.member));
     } else return { done: false, reason: "outdated" };
     this.#announce();
     return { done: true, number: this.#recompute().version };
@@ -225,15 +232,26 @@ export class GossipStrategy implements Strategy {
     const heard = nodes.filter(({ left }) => !left)
       .map(({ id: name, down }) => ({ name, down, text: this.#textOf(name) }));
     const problems = this.problems.join();
-    const state = this.#states.of({
-      members: this.#roster.update(heard, this.#layout, now),
+    const timed = this.#state.members.map((one) => ({ ...one, ...this.#roster.timesOf(one.name) }));
+    const members = this.#roster.update(heard, this.#layout, now);
+    this.#recordEvictions({ ...this.#state, members: timed }, members);
+    const state = this.#state = this.#states.of({
+      members,
       departed: nodes.filter(({ left }) => left)
         .map(({ id: name }) => ({ name, reason: "left", lastSeenMs: nowMs })),
       layout: this.#layout,
       nowMs,
     });
-    changed(state);
+    const own = state.members.filter(({ id }) => id === this.member);
+    const update = this.#shortfall.next(state, own);
+    if (update !== undefined) {
+      this.#changes = { ...this.#changes, ...update.profile };
+      this.#announce();
+    }
+    // A state in which this member's record is outdated would look healthy.
+    if (update === undefined) changed(state);
     if (this.problems.join() !== problems) this.#options.sessionChanged();
+    if (update !== undefined) return this.#recompute();
     this.#forget(state);
     this.#cancel();
     const deadline = this.#roster.deadline(now);
@@ -241,6 +259,15 @@ export class GossipStrategy implements Strategy {
       this.#cancel = clock.setTimer(deadline - now, () => this.#recompute());
     }
     return state;
+  }
+
+  /** Only a member that has seen another live knows the cluster's size before its crash. */
+  #recordEvictions(before: State, members: readonly KnownMember[]): void {
+    for (const one of before.members) {
+      if (one.session !== undefined || one.joinedMs === Infinity) continue;
+      if (members.some(({ name }) => name === one.name)) continue;
+      this.#shortfall.evicting(before, one, one.lastSeenMs! - DETECTION_MS, DETECTION_MS);
+    }
   }
 
   /** Stops announcing replicas that have moved away. */

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { describeShortfall } from "../../coordination/core/health/shortfall.ts";
 import { changedPartitions } from "../../coordination/core/replicas/changed_partitions.ts";
 import { describeDisplaced } from "../../coordination/core/replicas/displaced.ts";
 import { describeRecovery } from "../../coordination/core/replicas/recovery.ts";
@@ -35,7 +36,7 @@ export class ClusterWarnings {
     this.#members = state.members;
     const { clock, logger, coordination, local } = this.#context;
     const own = state.members.find(({ id }) => id === local.member);
-    const conditions = [describeUnwritable(state), own && describeQuarantine(own)];
+    const conditions = [describeUnwritable(state), describeShortfall(state), own && describeQuarantine(own)];
     for (const text of conditions) {
       if (text !== undefined && !this.#conditions.includes(text)) logger.warn(text);
     }

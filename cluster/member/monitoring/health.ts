@@ -8,6 +8,8 @@ import {
   tooFewReplicas,
   unwritablePartitions,
 } from "../../coordination/core/replicas/min_replicas.ts";
+import { failureTolerance, type Quorum } from "../../coordination/core/health/failure_tolerance.ts";
+import { describeShortfall } from "../../coordination/core/health/shortfall.ts";
 import { describeDisplaced } from "../../coordination/core/replicas/displaced.ts";
 import {
   describeRecovery,
@@ -23,23 +25,30 @@ import {
 
 /** The cluster's health as this member sees it. Plain data, for a probe or a status page. Frozen. */
 export interface ClusterHealth {
-  /** `degraded`: a member is down or impaired, or replicas are missing. `critical`: keys without a leader, too few members for `minReplicas`, or no majority. */
+  /** `degraded`: a member is down, impaired, or evicted and not replaced, or replicas are missing. `critical`: keys without a leader, too few members for `minReplicas`, or no majority. */
   readonly status: "healthy" | "degraded" | "critical";
   /** Whether this member can take requests, and a rolling restart may proceed. */
   readonly ready: boolean;
   /** Why it is not healthy or not ready, and what helps. One line each. */
   readonly reasons: readonly string[];
+  /** How many members can fail at once now, whichever they are, without stopping the cluster or losing data. 0 while `critical`. */
+  readonly failureTolerance: number;
   /** Present once this member has stopped after an internal error. Only a restart helps, so fail the liveness probe. */
   readonly failed?: true;
 }
 
-/** The health of a member that has failed. */
-export function failedHealth(reason: string): ClusterHealth {
+/** The health of a member that cannot serve. */
+export function criticalHealth(reason: string): ClusterHealth {
   const reasons = Object.freeze([reason]);
-  return Object.freeze({ status: "critical", ready: false, reasons, failed: true });
+  return Object.freeze({ status: "critical", ready: false, reasons, failureTolerance: 0 });
 }
 
-export interface HealthInput {
+/** The health of a member that has failed. */
+export function failedHealth(reason: string): ClusterHealth {
+  return Object.freeze({ ...criticalHealth(reason), failed: true });
+}
+
+export interface HealthInput extends Quorum {
   readonly state: State;
   /** This member's incarnation. */
   readonly member: MemberId;
@@ -107,6 +116,7 @@ export function healthOf(
     ...members.filter(({ disk }) => disk === "fails")
       .map(({ name }) => `the disk of ${name} takes no writes: free space on it, or replace it`),
     ...down.length === 0 ? [] : [`unreachable: ${listed(down.map(({ name }) => name), ", ")}`],
+    ...[describeShortfall(state) ?? []].flat(),
     ...replacedDirectories(state).map(({ name }) =>
       `a new member runs at the address of "${name}", without its directory: start "${name}" with that directory, or remove it`
     ),
@@ -133,5 +143,6 @@ export function healthOf(
       : "healthy",
     ready: operational && own?.session !== undefined && notReady.length === 0,
     reasons: Object.freeze([...critical, ...waiting, ...degraded, ...notReady]),
+    failureTolerance: critical.length > 0 ? 0 : failureTolerance(state, input),
   });
 }

@@ -4,6 +4,7 @@
  * @module
  */
 import type { AddressMonitor } from "../../coordination/address_monitor.ts";
+import { backendOf } from "../../coordination/coordination.ts";
 import { memberOf, nameOf } from "../../coordination/core/state.ts";
 import type { PeerMonitor } from "../../coordination/peer_monitor.ts";
 import type { RuntimeContext } from "../runtime_context.ts";
@@ -35,6 +36,8 @@ export function memberHealth(runtime: HealthSources, isCurrent: boolean): Cluste
     state: runtime.state,
     member: runtime.strategy.member,
     operational: isCurrent && runtime.strategy.hasQuorum && !refusal,
+    spareVoters: runtime.strategy.votes?.spareVoters,
+    hasMinReplicas: backendOf(runtime.coordination)!.hasConsensus !== false,
     waiting: runtime.strategy.waiting,
     comparisonProblem: runtime.data.comparisonProblem,
     dataProblems: [

@@ -32,8 +32,12 @@ export const ADMIN_OPERATIONS: Readonly<Record<string, AdminOperation>> = {
     run: (cluster, body, signal) => cluster.drain(nameIn(body, "member"), { signal }),
   },
   "/remove": {
-    fields: ["member"],
-    run: (cluster, body, signal) => cluster.remove(nameIn(body, "member"), { signal }),
+    fields: ["member", "force"],
+    run(cluster, body, signal) {
+      const { force = false } = body;
+      if (typeof force !== "boolean") refuseField("force", "true or false", force);
+      return cluster.remove(nameIn(body, "member"), { force, signal });
+    },
   },
   "/transfer": {
     fields: ["key", "partition", "to"],

@@ -51,9 +51,6 @@ export function judgeByState(
 ): Proof | Doubt | undefined {
   const { storeGeneration = 0, persistedGeneration = Infinity } = state.partitions[partition]!;
   const { storedSince } = local;
-  if (ownDeparture(state, local)?.reason === "removed") {
-    return { reason: "operator", command: "remove" };
-  }
   if (storedSince === storeGeneration) return undefined;
   return persistedGeneration <= storedSince && storedSince < storeGeneration
     ? { reason: "persisted", sinceVersion: persistedGeneration }

@@ -13,7 +13,7 @@ export interface VoterView {
   readonly isLeader: boolean;
 }
 
-/** The facts about the voters that a shutdown depends on. */
+/** The facts about the voters that a shutdown and health depend on. */
 export interface VoteOutlook {
   /** Whether the member has yet to hand off its vote or Raft's leadership. */
   readonly awaitsHandoff: boolean;
@@ -21,6 +21,8 @@ export interface VoteOutlook {
   readonly isNeeded: boolean;
   /** Whether voters have closed, and too few are live to commit anything. */
   readonly hasClosedMajority: boolean;
+  /** The voters beyond a majority that are live and can store entries; negative if they are too few. */
+  readonly spareVoters: number;
 }
 
 /** Whether a member has closed and will return with its log. */
@@ -52,7 +54,9 @@ export function voteOutlook(
   const keepsVote = memberOf(state, member)?.keepsVote === true &&
     stayingVoters.length === staying.length &&
     mayKeepVotes(records.map((record) => ({ gone: record === undefined })));
+  const working = records.filter((record) => record?.session && record.disk !== "fails");
   return {
+    spareVoters: working.length - Math.floor(voters.length / 2) - 1,
     awaitsHandoff: hasVote && (!keepsVote || isJoint || isLeader),
     isNeeded: hasVote && !isMajority(stayingVoters),
     hasClosedMajority: records.some(hasClosed) &&

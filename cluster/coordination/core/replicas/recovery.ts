@@ -10,6 +10,7 @@ import {
   memberOf,
   type MemberRecord,
   nameOf,
+  type Replica,
   type State,
 } from "../state.ts";
 
@@ -47,6 +48,25 @@ export function awaitsAbsentDisk(state: State, partition: number): boolean {
 export function isEvictable(state: State, member: MemberRecord): boolean {
   return !hasOnlyDurableReplica(state, member.id) &&
     !(isAbsentDisk(member) && state.partitions.some(({ recovering }) => recovering));
+}
+
+/**
+ * The partitions whose data the removal of a name may give up: no live member and no database is
+ * known to have what that member, which is down, or its former directories have.
+ */
+export function partitionsOnlyOn(state: State, name: string): readonly number[] {
+  const isLive = ({ member }: Replica) => memberOf(state, member)?.session !== undefined;
+  const isAbsent = (one: Replica) => nameOf(one.member) === name && !isLive(one);
+  const isAwaited = awaitedMembers(state).some((one) => one.name === name && !one.isNew);
+  const hasAppData = state.members.some(({ hasAppData }) => hasAppData);
+  return state.partitions.flatMap((record, id) => {
+    const { inSync, displaced = [], recovering, storeGeneration, persistedGeneration } = record;
+    const hasData = storeGeneration !== undefined && persistedGeneration === undefined;
+    if (!hasData && !(hasAppData && record.hasData)) return [];
+    const isHolder = inSync.some(isAbsent) || displaced.some(({ member }) => nameOf(member) === name);
+    // During a recovery the record may be older than the replicas.
+    return (recovering ? isHolder || isAwaited : isHolder && !inSync.some(isLive)) ? id : [];
+  });
 }
 
 /** Cause and remedy, if partitions in recovery wait for members that are down. */

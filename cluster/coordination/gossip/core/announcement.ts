@@ -4,7 +4,8 @@
  * @module
  */
 import { ANNOUNCEMENT } from "../../codec.ts";
-import type { Profile } from "../../core/state.ts";
+import { isShortfall } from "../../core/health/shortfall.ts";
+import type { Annotations, Profile } from "../../core/state.ts";
 import { isProtocolRange } from "../../core/levels.ts";
 
 /** How keys map to partitions. Fixed, and equal on all members. */
@@ -14,7 +15,7 @@ export interface Layout {
 }
 
 /** One member's announcement. */
-export interface Announcement extends Profile, Layout {
+export interface Announcement extends Profile, Layout, Pick<Annotations, "shortfall"> {
   /** It is shutting down and gets no assignments. */
   readonly leaving: boolean;
   /** Hexadecimal bitmap of its complete replicas. Only used if `copies` is set. */
@@ -60,6 +61,7 @@ export function parseAnnouncement(text: string | undefined): Announcement | unde
     ...profile,
     ...rest,
     ...(protocols !== undefined && { protocols }),
+    ...(isShortfall(it.shortfall) && { shortfall: it.shortfall }),
   }) as Announcement;
 }
 

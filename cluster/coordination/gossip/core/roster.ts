@@ -17,6 +17,8 @@ interface Remembered {
   /** Since when it is unreachable, if it is. */
   readonly downSinceMs: number | undefined;
   readonly offlineMs: number | undefined;
+  /** When it was first seen live, if it ever was. */
+  readonly joinedMs: number | undefined;
 }
 
 /** One member's view of the membership. */
@@ -39,6 +41,12 @@ export class MemberRoster {
       downSinceMs + this.#evictAfterMs
     );
     return Math.min(Infinity, ...ends.filter((ms) => ms > nowMs));
+  }
+
+  /** When a member was first seen live, and since when it is unreachable. Both are monotonic. */
+  timesOf(name: string): { readonly joinedMs: number; readonly lastSeenMs: number } {
+    const { joinedMs = Infinity, downSinceMs = Infinity } = this.#records.get(name) ?? {};
+    return { joinedMs, lastSeenMs: downSinceMs };
   }
 
   /**
@@ -68,7 +76,8 @@ export class MemberRoster {
       const since = before?.downSinceMs;
       const offlineMs = since === undefined ? before?.offlineMs : nowMs - since;
       const downSinceMs = live ? undefined : since ?? nowMs;
-      records.set(name, { announcement, downSinceMs, offlineMs });
+      const joinedMs = before?.joinedMs ?? (live ? nowMs : undefined);
+      records.set(name, { announcement, downSinceMs, offlineMs, joinedMs });
       if (downSinceMs === undefined) return [{ name, live, announcement, offlineMs }];
       return nowMs - downSinceMs < this.#evictAfterMs ? [{ name, live, announcement }] : [];
     });

@@ -74,6 +74,10 @@ function gauges(context: MonitoringContext): Table<PulledOptions["read"]> {
       ) => [{ status }, Number(status === now)]);
     }],
     ready: ["Whether this member can take requests", () => Number(cluster.health.ready)],
+    failure_tolerance: [
+      "Members that can fail now without stopping the cluster or losing data",
+      () => cluster.health.failureTolerance,
+    ],
     has_majority: [
       "Whether this member can reach a quorum",
       () => Number(runtime()?.strategy.hasQuorum === true),

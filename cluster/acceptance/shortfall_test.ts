@@ -1,0 +1,153 @@
+// @ts-nocheck: test code
+import { assert, assertEquals, assertRejects } from "@std/assert";
+import { describe, it } from "node:test";
+import { ClusterError } from "../coordination/errors.ts";
+import { assertSays, Machines, namesOf } from "./_harness.ts";
+
+const EVICT = { evictAfterMs: 10_000 };
+const AFTER_EVICTION_MS = 40_000;
+
+function assertHealth(machines, status, failureTolerance) {
+  for (const { cluster: { self, health } } of machines.all) {
+    const seen = [health.status, health.ready, health.failureTolerance];
+    assertEquals(seen, [status, true, failureTolerance], `${self.name}: ${health.reasons}`);
+  }
+}
+
+async function evicted(names, victims, options = {}) {
+  const machines = await Machines.with(names, { ...EVICT, ...options });
+  machines.kill(victims);
+  await machines.advance(AFTER_EVICTION_MS);
+  assertEquals(machines.all[0].cluster.members.length, machines.all.length);
+  return machines;
+}
+
+async function leave(machines, name) {
+  await machines.time.during(machines.of(name).cluster.leave());
+  machines.kill(name);
+  await machines.advance(AFTER_EVICTION_MS);
+}
+
+for (const options of [{}, { thread: true }, { disk: true }, { gossips: true }]) {
+  describe(`after an eviction, health ${JSON.stringify(options)}`, () => {
+    const [ofThree, ofTwo] = options.gossips ? [2, 1] : [1, 0];
+
+    it("stays degraded until a replacement joins, and a later leave does not count", async () => {
+      const machines = await evicted("abc", "c", options);
+      assertHealth(machines, "degraded", ofTwo);
+      for (const one of machines.all) {
+        assertSays(one, /^"c" was evicted and not replaced/);
+        assert(!one.events.includes("healthChange healthy"), `${one.events}`);
+      }
+      machines.start("d");
+      await machines.advance(20_000);
+      assertHealth(machines, "healthy", ofThree);
+      await leave(machines, "d");
+      assertHealth(machines, "healthy", ofTwo);
+    });
+
+    it("is healthy once remove() has accepted the evicted name", async () => {
+      const machines = await evicted("abc", "a", options);
+      await machines.time.during(machines.of("c").cluster.remove("a"));
+      assertEquals(machines.of("c").cluster.health.status, "healthy");
+      await machines.advance(5_000);
+      assertHealth(machines, "healthy", ofTwo);
+    });
+
+    it("is healthy when the member returns", async () => {
+      const machines = await evicted("abc", "b", options);
+      machines.start("b");
+      await machines.advance(20_000);
+      assertHealth(machines, "healthy", ofThree);
+    });
+
+    it("is healthy while `replicas` members remain", async () => {
+      assertHealth(await evicted("abcd", "d", options), "healthy", ofThree);
+    });
+  });
+}
+
+describe("the record of an eviction", () => {
+  it("outlives a restart of all members", async () => {
+    const machines = await evicted("abc", "c", { disk: true });
+    machines.kill("ab");
+    for (const name of "ab") machines.start(name);
+    await machines.advance(AFTER_EVICTION_MS);
+    assertHealth(machines, "degraded", 0);
+  });
+
+  it("is known to a member that joins later, and needs each name to be removed", async () => {
+    const machines = await evicted("abcde", "de", { replicas: 5 });
+    machines.start("f");
+    await machines.advance(20_000);
+    const { cluster } = machines.of("f");
+    assertSays(machines.of("f"), /^"d", "e" were evicted/);
+    await machines.time.during(cluster.remove("d"));
+    assertSays(machines.of("f"), /^"e" was evicted/);
+    await machines.time.during(cluster.remove("e"));
+    assertEquals(cluster.health.status, "healthy");
+    const error = await assertRejects(() => cluster.remove("x"), ClusterError);
+    assertEquals(error.reason, "gone");
+  });
+
+  it("ends after concurrent removals", async () => {
+    const machines = await evicted("abcde", "de", { replicas: 5 });
+    const { cluster } = machines.of("b");
+    await machines.time.during(Promise.all([cluster.remove("d"), cluster.remove("e")]));
+    await machines.advance(1_000);
+    assertHealth(machines, "healthy", 1);
+  });
+
+  it("does not count a replacement that joined before the eviction", async () => {
+    const machines = await Machines.with("abc", { ...EVICT, replicas: 5 });
+    machines.kill("c");
+    machines.start("d");
+    await machines.advance(AFTER_EVICTION_MS);
+    assertEquals(namesOf(machines.of("a").cluster.members), "abd");
+    assertHealth(machines, "healthy", 1);
+  });
+
+  it("is not satisfied by a member without a weight", async () => {
+    const machines = await evicted("abc", "c");
+    machines.start("d", { weight: 0 });
+    await machines.advance(20_000);
+    assertHealth(machines, "degraded", 0);
+  });
+});
+
+describe("the failure tolerance", () => {
+  for (const [names, options, tolerance] of [
+    ["a", {}, 0],
+    ["abcde", {}, 2],
+    ["abcde", { replicas: 2 }, 1],
+    ["abc", { replicas: 1 }, 0],
+    ["abc", { minReplicas: 3 }, 0],
+    ["abc", { minReplicas: 1 }, 1],
+  ]) {
+    it(`of ${names.length} members with ${JSON.stringify(options)} is ${tolerance}`, async () => {
+      assertHealth(await Machines.with(names, options), "healthy", tolerance);
+    });
+  }
+});
+
+describe("remove() of the only copy", () => {
+  it("needs force, and the member sets its data aside when it returns", async () => {
+    const machines = await Machines.with("abc", { disk: true, replicas: 1 });
+    const { cluster } = machines.of("a");
+    const key = [..."klmnopqrstuvwxyz"].find((key) => cluster.leader(key).name === "c");
+    await machines.time.during(cluster.store("orders").set(key, "tea"));
+    await machines.advance(2_000);
+    machines.kill("c");
+    await machines.advance(10_000);
+    for (const options of [undefined, { force: "false" }]) {
+      const error = await assertRejects(() => cluster.remove("c", options), ClusterError);
+      assertEquals([error.reason, namesOf(cluster.members)], ["lastHolder", "abc"]);
+    }
+    await machines.time.during(cluster.remove("c", { force: true }));
+    await machines.advance(10_000);
+    const { log } = machines.start("c");
+    await machines.advance(30_000);
+    machines.assertOneCluster("abc");
+    assert(log.some((line) => /aside/.test(line)), log.join("\n"));
+  });
+});
