@@ -47,6 +47,8 @@ export interface MemberStoragesOptions {
 export class MemberStorages {
   readonly #options: MemberStoragesOptions;
   readonly #known: Map<NodeId, KnownStorage>;
+  /** The records on the disk. */
+  #saved: readonly KnownStorage[];
   #config: ClusterConfig;
   #configIndex: Index;
   /** Whether `#known` has unpersisted changes. */
@@ -59,6 +61,7 @@ export class MemberStorages {
   ) {
     this.#options = options;
     this.#known = new Map(options.known.map((record) => [record.id, record]));
+    this.#saved = options.known;
     this.#config = initial.config;
     this.#configIndex = initial.configIndex;
   }
@@ -68,14 +71,18 @@ export class MemberStorages {
    *
    * @param address The peer's advertised address.
    * @returns The reason for rejection and its remedy.
-   * @throws {Error} When persisting fails. The peer must not be admitted yet.
+   * @throws {Error} When its storage ID cannot be persisted. The peer must not be admitted yet.
    */
   async admit(id: NodeId, storageId: string, address?: string): Promise<string | undefined> {
     const refused = this.refuses(id, storageId);
     if (refused !== undefined) return refused;
     this.#recordStorageId(id, storageId);
     if (address !== undefined) this.#recordAddress(id, address);
-    await this.#save();
+    await this.#save().catch((error) => {
+      // A full disk must not keep out a known member for the sake of its address.
+      if (!this.#saved.some((one) => one.id === id && one.storageId === storageId)) throw error;
+      this.#options.failed(error);
+    });
     return undefined;
   }
 
@@ -182,7 +189,9 @@ export class MemberStorages {
   async #write(): Promise<void> {
     this.#unsaved = false;
     try {
-      await this.#options.remember([...this.#known.values()]);
+      const records = [...this.#known.values()];
+      await this.#options.remember(records);
+      this.#saved = records;
     } catch (error) {
       this.#unsaved = true; // the next handshake retries
       throw error;

@@ -75,6 +75,18 @@ describe("MemberStorages", () => {
     assertEquals(disk.records.length, 1);
   });
 
+  it("admits a known member on a full disk, and saves its new address later", async () => {
+    const { disk, failures, storages } = setUp();
+    await storages.admit("b", "0b");
+    disk.fault = new Error("ENOSPC");
+    assertEquals(await storages.admit("b", "0b", "10.0.0.9:1"), undefined);
+    assertEquals(failures.length, 1);
+    await assertRejects(() => storages.admit("c", "0c"), Error, "ENOSPC");
+    disk.fault = undefined;
+    await storages.admit("c", "0c");
+    assertEquals(disk.records[0].address, "10.0.0.9:1");
+  });
+
   it("records only members, including peers added while connected", async () => {
     const { disk, failures, storages } = setUp();
     assertEquals(await storages.admit("d", "0d"), undefined);
