@@ -117,6 +117,7 @@ export class RuntimeDriver {
     const runtime = this.runtime, state = this.#latest;
     const { strategy, soleReplicas, observe } = runtime;
     if (this.isClosed || strategy === undefined) return;
+    this.#observeQuorum();
     const own = memberOf(state, strategy.member)?.session?.number;
     this.isCurrent ||= own !== undefined && own === strategy.session && !needsMigration(state);
     if (!this.isCurrent || state === runtime.state) return;
@@ -143,10 +144,16 @@ export class RuntimeDriver {
     this.runtime.application?.publish();
     this.runtime.observe(() => {
       const { health } = this.runtime;
+      this.#observeQuorum();
       const isChange = health.status !== this.healthStatus && this.isCurrent && !this.isClosed;
       this.healthStatus = health.status;
       if (isChange) this.#options.emit(healthChangeOf(this.runtime, health));
     });
+  }
+
+  #observeQuorum(): void {
+    const { strategy: { hasQuorum, timing }, wallMs } = this.runtime;
+    if (this.runtime.state !== NO_STATE) this.#events.outage.observe(hasQuorum, wallMs(), timing);
   }
 
   /** Proposes a command in the background. */

@@ -44,7 +44,7 @@ export interface Service<Type extends string = string> {
   readonly admin?: Readonly<
     Record<
       string,
-      (body: Readonly<Record<string, unknown>>, context: CommandContext) => Promise<void>
+      (body: Readonly<Record<string, unknown>>, context: CommandContext) => Promise<unknown>
     >
   >;
 }

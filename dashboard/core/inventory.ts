@@ -147,6 +147,13 @@ export interface Inventory {
   readonly truncated: readonly string[];
   /** The members that did not respond, whose share is left out. */
   readonly missing: readonly string[];
+  /** Only in one member's inventory: the partitions whose data it has counted. A member of 0.9.0 omits it. */
+  readonly counted?: readonly number[] | undefined;
+  /**
+   * Only in the whole cluster's inventory, and absent if there are none: the number of partitions
+   * with data that no leader has counted, or that two have. Entries, tasks and sizes are partial then.
+   */
+  readonly uncounted?: number | undefined;
 }
 
 /** Selects from an inventory. */

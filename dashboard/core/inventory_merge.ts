@@ -114,6 +114,7 @@ const INVENTORY = record({
   ),
   truncated: list(text),
   missing: list(text),
+  counted: optional(list(number)),
 });
 
 /** Whether what came from another member is an inventory. */

@@ -155,6 +155,13 @@ export function kindNoticesOf(inventory: Inventory | undefined): readonly string
   });
 }
 
+/** A sentence if counts and sizes are partial. */
+export function partialNoticesOf(inventory: Inventory | undefined): readonly string[] {
+  if (inventory?.uncounted === undefined) return [];
+  const partitions = counted(inventory.uncounted, "partition");
+  return [`Counts of entries and tasks are partial, as ${partitions} could not be counted.`];
+}
+
 /** Only data that cannot be evicted can make writes fail. */
 export function memoryToneOf(memory: MemoryStatus): Tone | undefined {
   const share = (memory.dataBytes - memory.evictableBytes) / (memory.budgetBytes ?? Infinity);

@@ -9,7 +9,7 @@ import { inventorySections } from "./inventory.ts";
 import { markup } from "./markup.ts";
 import { members } from "./members.ts";
 import { partitions } from "./partitions.ts";
-import { PAUSE_DIALOG } from "./queue_pause.ts";
+import { ACTION_DIALOG } from "./queue_actions.ts";
 import { SCRIPT } from "./script.ts";
 import { STYLE } from "./style.ts";
 import { findings, heading, summary } from "./summary.ts";
@@ -76,7 +76,7 @@ ${card("database")}
 ${card("members")}
 <div class="columns">${card("partitions")}${card("moves")}${card("events")}</div>
 </main>
-${PAUSE_DIALOG}
+${ACTION_DIALOG}
 <script type="module" nonce="${nonce}" src="${urlOf("script")}"></script>
 </body>
 </html>

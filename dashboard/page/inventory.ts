@@ -31,10 +31,10 @@ import {
 } from "../core/inventory_words.ts";
 import { compact, counted, size } from "../core/words.ts";
 import type { Status } from "../status.ts";
-import { legend, type Markup, markup, time } from "./markup.ts";
+import { key, legend, type Markup, markup, time } from "./markup.ts";
 import { latencyPlot, ratePlot } from "./plots.ts";
 import { queueFailures } from "./queue_failures.ts";
-import { pauseButton } from "./queue_pause.ts";
+import { failedButton, pauseButton } from "./queue_actions.ts";
 
 const MARKS: Readonly<Record<RunStatus["outcome"], string>> = {
   done: "✓",
@@ -68,23 +68,43 @@ export function inventorySections(
 
 function head(
   title: string,
-  { truncated, missing }: Inventory,
+  { truncated, missing, uncounted }: Inventory,
   lists: readonly string[],
   aside: unknown = "",
 ): Markup {
   const notes = [
     lists.some((list) => truncated.includes(list)) && "not all are listed: use the command line",
     missing.length > 0 && `without ${counted(missing.length, "unresponsive member")}`,
+    uncounted && lists.length > 0 && `${counted(uncounted, "partition")} not counted`,
   ].filter(Boolean);
   return markup`<div class="head"><h2>${title}</h2><small class="warn">${
     notes.join("; ")
   }</small>${aside}</div>`;
 }
 
-/** A table whose first column names the row. On a phone each row wraps, with its labels. */
-function facts(titles: readonly string[], rows: readonly (readonly unknown[])[]): Markup {
-  const body = rows.map(([name, ...cells]) =>
-    markup`<tr><th scope="row">${name}</th>${
+/** A number that is summed over partitions, marked if some of them were not counted. */
+function total({ uncounted }: Inventory, value: number, format = grouped): Markup {
+  if (uncounted === undefined) return markup`${format(value)}`;
+  if (value === 0) return markup`<span class="warn">unknown</span>`;
+  return markup`${format(value)} <small class="warn">partial</small>`;
+}
+
+function grouped(count: number): string {
+  return count.toLocaleString("en");
+}
+
+/**
+ * A table whose first column names the row. On a phone each row wraps, with its labels.
+ *
+ * @param named The subject of each row, if rows can change places.
+ */
+function facts(
+  titles: readonly string[],
+  rows: readonly (readonly unknown[])[],
+  named: readonly { readonly name: string }[] = [],
+): Markup {
+  const body = rows.map(([name, ...cells], at) =>
+    markup`<tr${named[at] && key(named[at].name)}><th scope="row">${name}</th>${
       cells.map((cell, index) =>
         markup`<td data-label="${titles[index + 1]!.toLowerCase()}">${cell}</td>`
       )
@@ -129,7 +149,7 @@ function job(job: JobStatus, nowMs: number): Markup {
       [remarksOf(run), run.error].filter(Boolean).join(": "),
     ]),
   );
-  return markup`<details data-job="${name}"><summary><b>${name}</b><code>${scheduleOf(job)}</code>
+  return markup`<details data-job="${name}"${key(name)}><summary><b>${name}</b><code>${scheduleOf(job)}</code>
 <span>${job.nextMs !== undefined && "next "}${nextRunOf(job, nowMs)}</span>
 <span class="marks" aria-hidden="true">${marks}</span><span>${lastRun}</span>
 <small>${outcomesOf(job)}</small><bdi class="bad error">${error}</bdi></summary>${
@@ -148,13 +168,13 @@ function queueName({ name, isPaused }: Pick<QueueStatus, "name" | "isPaused">): 
 function queues(inventory: Inventory, nowMs: number): Markup {
   const rows = inventory.queues.map((queue) => [
     queueName(queue),
-    ...[queue.waiting, queue.delayed, queue.active].map((count) => count.toLocaleString("en")),
-    markup`<span class="${queue.failed > 0 && "bad"}">${queue.failed.toLocaleString("en")}</span>`,
-    size(queue.memoryBytes),
+    ...[queue.waiting, queue.delayed, queue.active].map((count) => total(inventory, count)),
+    markup`<span class="${queue.failed > 0 && "bad"}">${total(inventory, queue.failed)}</span>`,
+    total(inventory, queue.memoryBytes, size),
     oldestReadyOf(queue),
     markup`<span class="${workersToneOf(queue)}">${queue.workers}</span>`,
     ...[queue.added, queue.done, queue.failedAttempts].map(compact),
-    pauseButton(queue.name, queue.isPaused),
+    markup`${pauseButton(queue.name, queue.isPaused)} ${queue.failed > 0 && failedButton(queue.name)}`,
   ]);
   const titles = [
     "Queue",
@@ -171,7 +191,7 @@ function queues(inventory: Inventory, nowMs: number): Markup {
     "Action",
   ];
   return markup`${head("Queues", inventory, ["queues"])}
-${scrolling("Queues", facts(titles, rows))}${queueFailures(inventory, nowMs)}`;
+${scrolling("Queues", facts(titles, rows, inventory.queues))}${queueFailures(inventory, nowMs)}`;
 }
 
 function bullmq(inventory: Inventory): Markup {
@@ -197,8 +217,8 @@ ${scrolling("BullMQ's queues", facts(["Queue", ...states, "Workers", "Size"], ro
 function stores(inventory: Inventory): Markup {
   const rows = inventory.stores.map((store) => [
     markup`<b>${store.name}</b> <small>${policyOf(store)}</small>`,
-    store.entries.toLocaleString("en"),
-    size(store.bytes),
+    total(inventory, store.entries),
+    total(inventory, store.bytes, size),
     hitRateOf(store),
     compact(store.evictions),
     compact(store.failures),
@@ -207,7 +227,7 @@ function stores(inventory: Inventory): Markup {
 ${
     scrolling(
       "Stores",
-      facts(["Store", "Entries", "Size", "Hit rate", "Evictions", "Failures"], rows),
+      facts(["Store", "Entries", "Size", "Hit rate", "Evictions", "Failures"], rows, inventory.stores),
     )
   }`;
 }
@@ -216,7 +236,7 @@ function collections(inventory: Inventory): Markup {
   const rows = collectionsOf(inventory).map((row) => [
     markup`<b>${row.name}</b> <small>${policyOf(row)}</small>`,
     row.type,
-    size(row.bytes),
+    total(inventory, row.bytes, size),
     compact(row.reads),
     compact(row.writes),
     compact(row.failures),
@@ -232,9 +252,9 @@ function kinds(inventory: Inventory): Markup {
     live.toLocaleString("en"),
     compact(events),
     members,
-    stored.toLocaleString("en"),
-    alarms.toLocaleString("en"),
-    size(bytes),
+    total(inventory, stored),
+    total(inventory, alarms),
+    total(inventory, bytes, size),
   ]);
   const titles = ["Kind", "Live", "Events", "Members", "Stored", "Alarms", "Size"];
   return markup`${head("Objects", inventory, ["kinds"])}

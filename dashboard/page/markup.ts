@@ -9,6 +9,11 @@ export function markup(strings: TemplateStringsArray, ...values: readonly unknow
   return html(strings, ...values) as Markup;
 }
 
+/** An attribute by which an update finds an element among its siblings, so that focus and an open panel follow it. */
+export function key(name: string): Markup {
+  return markup` data-key="${JSON.stringify(name)}"`;
+}
+
 /** A time of day; the page's script puts it into the reader's zone. */
 export function time(atMs: number): Markup {
   const iso = new Date(atMs).toISOString();

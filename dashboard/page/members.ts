@@ -6,7 +6,7 @@
 import { contactOf, roleOf, toneOf, versionOf, viewOf, zonesOf } from "../core/reading.ts";
 import { counted, percent } from "../core/words.ts";
 import type { MemberStatus, Status } from "../status.ts";
-import { legend, type Markup, markup } from "./markup.ts";
+import { key, legend, type Markup, markup } from "./markup.ts";
 
 /** A bar has a tile for each partition up to this count; beyond that they would be thinner than the gaps between them. */
 const MAX_TILES = 96;
@@ -42,7 +42,7 @@ function row(member: MemberStatus, status: Status, bar: Bar): Markup {
     says?.unencryptedConnections && `unencrypted connections: ${says.unencryptedConnections}`,
   ].filter(Boolean);
   const viewVersion = says?.version && `version ${says.version}`;
-  return markup`<tr data-member="${name}" data-state="${state}">
+  return markup`<tr data-member="${name}" data-state="${state}"${key(name)}>
 <th scope="row"><b>${name}</b> <small>${addr !== name && addr}</small></th>
 <td class="state"><span class="dot ${toneOf(state)}">${state}</span>
 <small>${notes.join(", ")}</small></td>

@@ -3,29 +3,37 @@
  *
  * @module
  */
-import { PAUSE_SCRIPT } from "./queue_pause.ts";
+import { ACTION_SCRIPT } from "./queue_actions.ts";
 
 /** Changes only what differs, so that focus, selected text, scrolling and open tables stay. */
 const UPDATING = `
 const byId = (id) => document.getElementById(id);
 
+// Children are matched by their keys, and those without one by their order.
 function morph(old, fresh) {
-  const have = [...old.childNodes];
-  const want = [...fresh.childNodes];
-  want.forEach((next, i) => {
-    const node = have[i];
-    if (node === undefined) return old.append(next);
-    if (node.isEqualNode(next)) return;
-    if (node.nodeName !== next.nodeName) return node.replaceWith(next);
-    if (node.nodeType !== Node.ELEMENT_NODE) return void (node.data = next.data);
-    if (node.hasAttribute("data-kept")) return;
+  const have = Map.groupBy(old.childNodes, (node) => node.dataset?.key);
+  const want = [...fresh.childNodes].map((next) => patch(have.get(next.dataset?.key)?.shift(), next));
+  const kept = new Set(want);
+  for (const node of [...old.childNodes]) if (!kept.has(node)) node.remove();
+  let place = old.firstChild;
+  for (const node of want) {
+    if (node === place) place = place.nextSibling;
+    else old.insertBefore(node, place);
+  }
+}
+
+function patch(node, next) {
+  if (node?.nodeName !== next.nodeName) return next;
+  if (node.isEqualNode(next)) return node;
+  if (node.nodeType !== Node.ELEMENT_NODE) node.data = next.data;
+  else if (!node.hasAttribute("data-kept")) {
     for (const name of node.getAttributeNames()) {
       if (name !== "open" && !next.hasAttribute(name)) node.removeAttribute(name);
     }
     for (const { name, value } of next.attributes) node.setAttribute(name, value);
     morph(node, next);
-  });
-  for (const node of have.slice(want.length)) node.remove();
+  }
+  return node;
 }
 
 const clock = new Intl.DateTimeFormat([], { timeStyle: "medium", hourCycle: "h23" });
@@ -45,12 +53,15 @@ function applyStyles() {
 }
 
 function update(sections) {
+  const focused = document.activeElement;
   for (const [id, html] of Object.entries(sections)) {
     const template = document.createElement("template");
     template.innerHTML = html;
     localize(template.content);
     if (byId(id)) morph(byId(id), template.content);
   }
+  // An element loses the focus when it is moved.
+  if (document.activeElement !== focused) focused?.focus({ preventScroll: true });
   applyStyles();
   choose(chosen);
 }
@@ -162,4 +173,4 @@ listen();
 `;
 
 /** The page's script. */
-export const SCRIPT: string = UPDATING + CHOOSING + PAUSE_SCRIPT + LISTENING;
+export const SCRIPT: string = UPDATING + CHOOSING + ACTION_SCRIPT + LISTENING;

@@ -62,6 +62,11 @@ dialog {
   background: var(--card); color: inherit;
 }
 dialog form, dialog label { display: grid; gap: 8px }
+dialog:has(li) { width: 46rem }
+#tasks { max-height: 60vh; overflow: auto }
+#tasks li { display: grid; grid-template-columns: 1fr auto; gap: 0 12px; padding: 8px 4px; border-top: 1px solid var(--line) }
+#tasks li > * { grid-column: 1; overflow-wrap: anywhere; white-space: pre-wrap }
+#tasks li > button { grid-area: 1 / 2 / 4; align-self: center }
 button, summary, [data-p] { cursor: pointer }
 :focus-visible { outline: 2px solid var(--lead); outline-offset: 3px }
 [aria-selected] { outline: 2px solid var(--text) }

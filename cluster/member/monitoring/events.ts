@@ -18,6 +18,7 @@ import type {
   EventContext,
   PartitionMove,
 } from "./event_map.ts";
+import { LastOutage } from "./last_outage.ts";
 import { EventHistory, isBootstrapMember } from "./history.ts";
 import type { ClusterView, Member, Partition } from "../../coordination/view.ts";
 import { changedPartitions } from "../../coordination/core/replicas/changed_partitions.ts";
@@ -40,6 +41,7 @@ type EmitMembership = (
 /** The events of one member. States may be skipped, as when a snapshot is installed. */
 export class EventFeed {
   readonly history: EventHistory = new EventHistory();
+  readonly outage: LastOutage = new LastOutage();
   #previous: LocalView | undefined;
   /** The cause of the rebalance whose start was emitted and whose end was not. */
   #running: ChangeCause | undefined;
@@ -55,7 +57,7 @@ export class EventFeed {
       events.push(
         { type, detail: Object.freeze({ ...detail, ...context }) } as unknown as ClusterEvent,
       );
-    const emitMember = this.#withMemberContext(after.state, emit);
+    const emitMember = this.#withMemberContext(after.state, timestampMs, emit);
     if (before === undefined) {
       const member = after.view.members.find(({ self }) => self)!;
       emitMember(this.history.wasOutside(memberNamed(after.state, member.name)!) ? "join" : "up", {
@@ -66,7 +68,7 @@ export class EventFeed {
     return events;
   }
 
-  #withMemberContext(state: State, emit: Emit): EmitMembership {
+  #withMemberContext(state: State, nowMs: number, emit: Emit): EmitMembership {
     return (type, { member }) => {
       const record = memberNamed(state, member.name);
       const { reason = "evicted" } = departureOf(state, member.name) ?? {};
@@ -83,7 +85,7 @@ export class EventFeed {
             planned: record ? record.leaving !== undefined : reason === "left",
           });
         case "up":
-          return emit(type, { ...detail, offlineMs: offlineMs ?? 0 });
+          return emit(type, { ...detail, offlineMs: this.outage.offlineMs(offlineMs, nowMs) });
       }
     };
   }

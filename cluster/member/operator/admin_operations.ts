@@ -67,6 +67,8 @@ export const ADMIN_OPERATIONS: Readonly<Record<string, AdminOperation>> = {
     },
   },
   .../* @__PURE__ */ ofService("/pause-queue", ["queue", "paused"]),
+  .../* @__PURE__ */ ofService("/failed-tasks", ["queue"]),
+  .../* @__PURE__ */ ofService("/retry-task", ["queue", "id", "key"]),
   "/policies": { fields: [], run: (_, __, ___, runtime) => runtime!.policies.list() },
   "/drop-policy": {
     fields: POLICY_TYPES,

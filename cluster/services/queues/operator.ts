@@ -24,6 +24,8 @@ import type { EncodedFailedTask, EncodedTask, QueueRequest } from "./protocol.ts
 const ACTION = "execute the command";
 const CONCURRENT_RETRIES = 128;
 const CONCURRENT_REMOVALS = 256;
+const MAX_FAILED_LISTED = 100;
+const MAX_ERROR_LENGTH = 1_000;
 
 /** Yields the results of a request. */
 export async function* executeOnQueue(
@@ -161,6 +163,37 @@ export async function clearQueue(
     }
   }
   await clearEntries(runtime, resultKey(queue, ""), signal);
+}
+
+/** Some of a queue's failed tasks, the latest first and without their data. */
+export async function listFailedTasks(
+  { queue }: Readonly<Record<string, unknown>>,
+  context: CommandContext,
+): Promise<{ readonly tasks: readonly object[]; readonly truncated: boolean }> {
+  if (typeof queue !== "string") refuseField("queue", "the name of a queue", queue);
+  assertConsensus(context.runtime.coordination, "list failed tasks");
+  const tasks = [];
+  let truncated = false;
+  const request = { type: "failedTasks", queue, limit: MAX_FAILED_LISTED } as const;
+  for await (const task of executeOnQueue(request, context)) {
+    truncated = task === null;
+    if (truncated) break;
+    const { id, key, error, attempts, failedMs } = task as EncodedFailedTask;
+    tasks.push({ id, key, error: error.slice(0, MAX_ERROR_LENGTH), attempts, failedMs });
+  }
+  return { tasks: tasks.sort((a, b) => b.failedMs - a.failedMs), truncated };
+}
+
+/** Returns a failed task to its queue. @returns Whether there was such a task. */
+export async function retryTask(
+  { queue, id, key }: Readonly<Record<string, unknown>>,
+  context: CommandContext,
+): Promise<unknown> {
+  if (typeof queue !== "string") refuseField("queue", "the name of a queue", queue);
+  if (typeof id !== "string") refuseField("id", "the id of a task", id);
+  if (key !== undefined && typeof key !== "string") refuseField("key", "a string", key);
+  assertConsensus(context.runtime.coordination, "retry a task");
+  return (await Array.fromAsync(executeOnQueue({ type: "retryTask", queue, id, key }, context)))[0];
 }
 
 /** Pauses or resumes a queue. */

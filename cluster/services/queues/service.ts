@@ -10,7 +10,7 @@ import { WorkerRelay } from "./engine/worker_relay.ts";
 import { memberWorkers } from "./engine/workers.ts";
 import { queueInventory } from "./inventory.ts";
 import { queueMetrics } from "./metrics.ts";
-import { clearQueue, executeOnQueue, pauseQueue } from "./operator.ts";
+import { clearQueue, executeOnQueue, listFailedTasks, pauseQueue, retryTask } from "./operator.ts";
 import type {
   QueueCallRequest,
   QueueClientRequest,
@@ -63,5 +63,5 @@ export const queues: Service<QueueClientRequest["type"]> = {
     retryFailed: { run: executeOnQueue },
   } satisfies Record<QueueRequest["type"], OperatorCommand>,
   clear: { queue: clearQueue },
-  admin: { "/pause-queue": pauseQueue },
+  admin: { "/pause-queue": pauseQueue, "/failed-tasks": listFailedTasks, "/retry-task": retryTask },
 };

@@ -4,7 +4,7 @@
  * @module
  */
 import { MAX_POLICIES } from "../../../coordination/core/reducer/policies.ts";
-import { nameOf } from "../../../coordination/core/state.ts";
+import { nameOf, type State } from "../../../coordination/core/state.ts";
 import type { MemberContext } from "../../../coordination/member_context.ts";
 import { type Inventory, type InventoryQuery } from "../../../../dashboard/core/inventory.ts";
 import { isInventory, mergeInventories } from "../../../../dashboard/core/inventory_merge.ts";
@@ -30,12 +30,27 @@ export async function gatherInventory(
   const merged = mergeInventories([own, ...responses], query.limit);
   const { stores = [], queues = [] } = context.state;
   const policies = { stores: stores.length, queues: queues.length, limit: MAX_POLICIES };
+  const uncounted = uncountedPartitions(context.state, [own, ...responses]);
   return {
     ...merged,
     traffic: merged.traffic.filter(({ atMs }) => atMs <= untilMs),
     policies,
     missing,
+    ...uncounted > 0 && { uncounted },
   };
+}
+
+/** During a handoff neither leader may count a partition, or both. */
+function uncountedPartitions({ partitions }: State, parts: readonly Inventory[]): number {
+  const ledBy = (name: string | undefined) =>
+    partitions.flatMap(({ leader }, id) => leader && nameOf(leader.member) === name ? id : []);
+  const reports = Map.groupBy(
+    parts.flatMap(({ counted, memory }) => counted ?? ledBy(memory[0]?.member)),
+    (id) => id,
+  );
+  return partitions.filter(({ storeGeneration }, id) =>
+    storeGeneration !== undefined && reports.get(id)?.length !== 1
+  ).length;
 }
 
 /** Sends a request to all other live members, and names those whose share is missing. */

@@ -20,7 +20,7 @@ import {
 } from "../../../store/core/keys.ts";
 import { jsonMethod, type Method } from "../../../../transport/rpc/method.ts";
 import type { Service, ServiceContext } from "../../service.ts";
-import { ledEntries, selected } from "./sizes.ts";
+import { ledEntries, ledPartitions, selected } from "./sizes.ts";
 import { failuresOf, Traffic } from "./traffic.ts";
 
 export const INVENTORY: Method<InventoryQuery, unknown> = jsonMethod("inventory", "bulk");
@@ -51,6 +51,7 @@ export class LocalInventory {
   }
 
   async #report(services: readonly Service[], query: InventoryQuery): Promise<Inventory> {
+    const ledBefore = new Set(ledPartitions(this.#context));
     const parts = await Promise.all(
       services.map(async ({ inventory }) => await inventory?.(this.#context, query)),
     );
@@ -65,7 +66,8 @@ export class LocalInventory {
       truncated: [],
       missing: [],
     };
-    return mergeInventories([own], query.limit, MAX_LISTED);
+    const counted = ledPartitions(this.#context).filter((id) => ledBefore.has(id));
+    return { ...mergeInventories([own], query.limit, MAX_LISTED), counted };
   }
 
   #stores(): Readonly<Record<StoreType, readonly StoreStatus[]>> {

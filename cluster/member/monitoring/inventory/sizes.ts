@@ -12,6 +12,11 @@ export function ledEntries({ data }: StoreContext): readonly Entries[] {
   return [...data.replicas.all.keys()].flatMap((id) => data.leading(id)?.replica.entries ?? []);
 }
 
+/** The partitions that {@link ledEntries} covers. */
+export function ledPartitions({ data }: StoreContext): readonly number[] {
+  return [...data.replicas.all.keys()].filter((id) => data.leading(id) !== undefined);
+}
+
 /** Returns the rows that a query asks for. */
 export function selected<T extends { readonly name: string }>(
   rows: readonly T[],

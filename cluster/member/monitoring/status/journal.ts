@@ -94,7 +94,9 @@ function textOf({ type, detail }: ClusterEvent): string {
     case "down":
       return `${detail.member.name} ${detail.planned ? "shut down" : "is down"}`;
     case "up":
-      return `${detail.member.name} is back after ${duration(detail.offlineMs)}`;
+      return detail.offlineMs === 0
+        ? `${detail.member.name} is back`
+        : `${detail.member.name} is back after ${duration(detail.offlineMs)}`;
     case "rebalanceStart":
       return `${counted(detail.moves.length, "replica")} began to move`;
     case "rebalanceComplete":
