@@ -17,6 +17,7 @@ import {
   memoryToneOf,
   nextRunOf,
   outcomesOf,
+  partialNoticesOf,
   policyOf,
   relative,
   remarksOf,
@@ -290,12 +291,16 @@ export function report(
       ...Object.fromEntries(lists.map((list) => [list, inventory[list]])),
       truncated,
       missing,
+      uncounted: inventory.uncounted,
     });}
   if (truncated.length > 0) {
     const remedy = inventory.locks ? "select some with --prefix" : "give the secret to see more";
     const names = truncated.map((list) => list === "bullmqQueues" ? "BullMQ queues" : list);
     note([`Not all ${names.join(" and ")} are listed: ${remedy}.`]);
   }
+  const isPartial = inventory.uncounted !== undefined &&
+    lists.some((list) => !["jobs", "counts", "locks", "singletons"].includes(list));
+  if (isPartial) note(partialNoticesOf(inventory));
   return noteMissing(missing);
 }
 

@@ -5,7 +5,8 @@
  */
 import { compareNumbered } from "../../kit/pure/names.ts";
 import { listed } from "../../kit/pure/words.ts";
-import type { Health, MemberStatus, MoveStatus, PartitionStatus, Status } from "../status.ts";
+import type { Health, MemberStatus, MoveStatus, Status } from "../status.ts";
+import { liveReplicasOf } from "./data_safety.ts";
 import { counted, duration, percent, size } from "./words.ts";
 
 /** The severity with which a value is displayed. */
@@ -98,21 +99,14 @@ export function progressOf({ bytes, progress }: MoveStatus): string {
 /** What matters most about a partition. */
 export type Condition = "whole" | "moving" | "short" | "leaderless";
 
-/** Returns a test of whether a partition has enough in-sync replicas on members that are not down. */
-export function hasAllReplicas(status: Status): (partition: PartitionStatus) => boolean {
-  const down = new Set(status.members.flatMap(({ name, state }) => state === "down" ? name : []));
-  return ({ replicas }) =>
-    replicas.filter((name) => !down.has(name)).length >= status.wantedReplicas;
-}
-
 /** The condition of each partition. */
 export function conditionsOf(status: Status): readonly Condition[] {
-  const isReplicated = hasAllReplicas(status);
+  const replicas = liveReplicasOf(status);
   const moving = new Set(status.moves.map(({ partition }) => partition));
-  return status.partitions.map((partition) => {
+  return status.partitions.map((partition, at) => {
     if (partition.leader === undefined) return "leaderless";
     if (moving.has(partition.id)) return "moving";
-    return isReplicated(partition) ? "whole" : "short";
+    return replicas[at]! >= status.wantedReplicas ? "whole" : "short";
   });
 }
 

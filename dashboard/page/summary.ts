@@ -3,11 +3,13 @@
  *
  * @module
  */
-import { conditionsOf, findingsOf, hasAllReplicas, type Tone, toneOf } from "../core/reading.ts";
+import { describeDataSafety, liveReplicasOf } from "../core/data_safety.ts";
+import { conditionsOf, findingsOf, type Tone, toneOf } from "../core/reading.ts";
 import {
   bullmqNoticesOf,
   isFailing,
   kindNoticesOf,
+  partialNoticesOf,
   queueNoticesOf,
 } from "../core/inventory_words.ts";
 import { counted, duration } from "../core/words.ts";
@@ -25,9 +27,11 @@ export function heading({ clusterName, self, coordination }: Status): Markup {
 
 /** The health with its reasons, and a few figures. */
 export function summary(status: Status): Markup {
-  const { health, members, partitions } = status;
+  const { health, members, partitions, controller, evicted = [] } = status;
   const failing = status.inventory?.jobs.filter(isFailing).length;
   const reasons = [...health.reasons];
+  reasons.unshift(...[describeDataSafety(status) ?? []].flat());
+  reasons.push(...partialNoticesOf(status.inventory));
   if (failing) reasons.push(`The last run of ${counted(failing, "job")} did not succeed.`);
   reasons.push(...queueNoticesOf(status.inventory?.queues ?? []));
   reasons.push(...bullmqNoticesOf(status.inventory?.bullmqQueues ?? []));
@@ -38,17 +42,21 @@ export function summary(status: Status): Markup {
     reasons.unshift(`Acknowledged writes may be gone: ${loss.text} ${ago} ago.`);
   }
   if (reasons.length === 0) reasons.push("Nothing needs attention.");
+  if (controller !== undefined) reasons.push(`The controller is ${controller}.`);
   const up = members.filter(({ state }) => state !== "down");
   const withView = members.filter(({ says }) => says !== undefined && says.version !== 0);
   const agreeing = withView.filter(({ differs }) => differs === undefined);
   const served = conditionsOf(status).filter((condition) => condition !== "leaderless");
-  const replicated = partitions.filter(hasAllReplicas(status));
+  const replicas = Math.min(status.wantedReplicas, ...liveReplicasOf(status));
+  const { failureTolerance } = health;
   const hasPartitions = partitions.length > 0;
   const figures = [
     hasPartitions && figure("Partitions served", served.length, partitions.length, "bad"),
-    figure("Members up", up.length, members.length, "warn"),
+    figure("Members up", up.length, members.length + evicted.length, "warn"),
     withView.length > 1 && figure("Views in sync", agreeing.length, withView.length, "bad"),
-    hasPartitions && figure("Fully replicated", replicated.length, partitions.length, "warn"),
+    hasPartitions && figure("Fewest live replicas", replicas, status.wantedReplicas, "warn"),
+    failureTolerance !== undefined &&
+    markup`<div><dt>Members that can fail</dt><dd><b>${failureTolerance}</b></dd></div>`,
   ];
   return markup`<div class="card verdict ${toneOf(health.status)}">
 <h2 class="dot" aria-live="polite">${health.status}</h2>

@@ -65,13 +65,14 @@ groups:
       - alert: ClusterMemberDown
         expr: |
           max by (job) (clusterkit_members_down and clusterkit_has_majority == 1) > 0
+          or max by (job) (clusterkit_members_missing and clusterkit_has_majority == 1) > 0
         for: 5m
         labels:
           severity: warning
         annotations:
-          summary: "{{ $value }} members of {{ $labels.job }} are unreachable."
+          summary: "{{ $value }} members of {{ $labels.job }} are unreachable or evicted."
           description: >-
-            Start them, or remove those that are permanently gone.
+            Start or replace them, or remove those that are permanently gone.
 
       - alert: ClusterMemberFlapping
         expr: |

@@ -13,6 +13,8 @@ export const CONTROL_PLANE: unique symbol = Symbol("controlPlane");
 export interface ControlPlane {
   /** Called for each peer whose stream fails. */
   unreachable(peer: NodeId): void;
+  /** Called for each stream that is refused as the peer's storage ID cannot be persisted. */
+  unwritable(error: unknown): void;
   /** Whether to process a message. One that is not processed counts as lost. */
   accepts(message: Message): boolean;
 }

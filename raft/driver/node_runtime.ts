@@ -299,7 +299,11 @@ export class NodeRuntime<Result> {
           controlPlane?.unreachable(node);
           feed({ type: "unreachable", node });
         },
-        admit: (id, storageId, address) => this.storages.admit(id, storageId, address),
+        admit: (id, storageId, address) =>
+          this.storages.admit(id, storageId, address).catch((error) => {
+            controlPlane?.unwritable(error);
+            throw error;
+          }),
         memberAsOf: () => memberAsOf(options.id, { latest: this.view, applied: this.#applied }),
         removal: (id, asOf) => {
           // The leader still replicates to a departing member and needs its responses.

@@ -20,6 +20,6 @@ export function giveUpDestroyedDisks(world: ClusterWorld): void {
   if (missing === undefined) return;
   const name = nameOf(missing.member);
   world.report(`removes the former directory of ${name}`);
-  world.durability.removed(name);
-  world.call(operator, `remove(${name})`, (cluster) => cluster.remove(name));
+  world.durability.harmed();
+  world.call(operator, `remove(${name})`, (cluster) => cluster.remove(name, { force: true }));
 }

@@ -88,8 +88,8 @@ const FAULTS: readonly WeightedFault[] = [
   [2, (world, process, { name }) => {
     if (process.strategy === undefined || process.closing || !process.sim.awake) return;
     world.report(`removes ${name}, requested by ${process.name}`);
-    world.durability.removed(name);
-    world.call(process, `remove(${name})`, (cluster) => cluster.remove(name));
+    world.durability.harmed();
+    world.call(process, `remove(${name})`, (cluster) => cluster.remove(name, { force: true }));
   }],
   [3, (world, process) => loseDisk(world, process)],
 ];

@@ -1,5 +1,8 @@
 import { PARTITIONS, type Process } from "./process.ts";
 
+/** No scenario promises to replace an evicted member. */
+const SHORTFALL = /evicted and not replaced/;
+
 /** Why the cluster has not converged; `undefined` if it has. */
 export function unsettled(
   living: readonly Process[],
@@ -10,7 +13,10 @@ export function unsettled(
     const { cluster, name, calls } = process;
     if (!process.sim.awake) return `${name} is paused`;
     const { status, ready, reasons } = cluster.health;
-    const isExcused = status === "degraded" && reasons.length > 0 && reasons.every(isExpected);
+    const isSmall = cluster.members.filter(({ weight }) => weight > 0).length <
+      (cluster.config.replicas as number);
+    const isExcused = status === "degraded" && reasons.length > 0 &&
+      reasons.every((reason) => isExpected(reason) || (isSmall && SHORTFALL.test(reason)));
     if ((status !== "healthy" && !isExcused) || !ready) {
       return `${name} is ${status}: ${reasons.join("; ")}`;
     }

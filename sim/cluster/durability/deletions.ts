@@ -27,8 +27,6 @@ export interface DiskWorld {
 /** Options of {@link Deletions}. */
 export interface DeletionsOptions {
   readonly world: DiskWorld;
-  /** Whether the check applies to what a member deletes now. */
-  readonly applies: (process: Process) => boolean;
   readonly fail: (violation: string) => void;
 }
 
@@ -83,8 +81,7 @@ export class Deletions {
   }
 
   #check(process: Process, journal: Journal, partition: number, removal: Removal): void {
-    const { world, applies, fail } = this.#options;
-    if (!applies(process)) return;
+    const { world, fail } = this.#options;
     const history = this.#historyOf(partition);
     const missingIn = (models: readonly JournalModel[], writes: readonly StoredWrite[]) => {
       const replicas = completeReplicas(models, partition);

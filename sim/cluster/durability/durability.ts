@@ -12,8 +12,6 @@ const REASON_FILE = /(^|\/)aside\/(data|raft)-\d+\/why\.txt$/;
 export class Durability {
   readonly #world: DiskWorld;
   readonly #deletions: Deletions;
-  /** The members whose data an operator has given up. */
-  readonly #removed = new Set<string>();
   #isIntact = true;
   violation: string | undefined;
 
@@ -21,7 +19,6 @@ export class Durability {
     this.#world = world;
     this.#deletions = new Deletions({
       world,
-      applies: ({ name }) => !this.#removed.has(name),
       fail: (violation) => this.violation ??= violation,
     });
   }
@@ -37,12 +34,6 @@ export class Durability {
     this.#isIntact = false;
   }
 
-  /** An operator removes a member, which may then delete its replicas. */
-  removed(name: string): void {
-    this.harmed();
-    this.#removed.add(name);
-  }
-
   /** An operator is about to delete a disk's folders under `aside/`. */
   giveUpAside(disk: SimDisk): void {
     this.#deletions.giveUpAside(disk);
@@ -51,7 +42,6 @@ export class Durability {
   /** All members are in sync and have nothing aside, so that earlier harm excuses nothing more. */
   repaired(): void {
     this.#isIntact = true;
-    this.#removed.clear();
   }
 
   /** Only an operator deletes such a folder, so the cluster could not end healthy. */

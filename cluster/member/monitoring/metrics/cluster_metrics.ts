@@ -4,6 +4,7 @@
  * @module
  */
 import type { Registry } from "../../../../metrics/registry.ts";
+import { missingMembers } from "../../../coordination/core/health/shortfall.ts";
 import { downMembers } from "../confirmed.ts";
 import type { Durations } from "../../../../kit/pure/durations.ts";
 import { FailedReads } from "../../../../metrics/_failed_reads.ts";
@@ -85,6 +86,10 @@ function gauges(context: MonitoringContext): Table<PulledOptions["read"]> {
     nodes_total: ["Members", () => cluster.members.length],
     healthy_nodes: ["Members that are live", () => members(({ live }) => live)],
     members_down: ["Members that are down", () => runtime() ? downMembers(runtime()!).length : 0],
+    members_missing: [
+      "Members that were evicted, and not replaced or removed",
+      () => runtime() ? missingMembers(runtime()!.state).length : 0,
+    ],
     partitions_assigned: [
       "Partitions that a member holds",
       () => by("node_id", perMember(cluster, ({ replicas }) => replicas)),

@@ -9,6 +9,7 @@ import { type EventStatus, MAX_EVENTS, type Status } from "../../../../dashboard
 import { ANSWER_TIMEOUT_MS, type Round, Survey } from "../../../../dashboard/survey.ts";
 import { gatherInventory } from "../inventory/gather.ts";
 import type { ClusterReader } from "../../cluster_access.ts";
+import { missingMembers } from "../../../coordination/core/health/shortfall.ts";
 import { nameOf, NO_STATE, type State } from "../../../coordination/core/state.ts";
 import type { RuntimeContext } from "../../runtime_context.ts";
 import { confirmedController } from "../confirmed.ts";
@@ -75,6 +76,7 @@ class Gatherer {
       atMs,
     });
     const events = [...this.#history ?? [], ...reporter?.journal.upTo(Infinity) ?? []];
+    const evicted = missingMembers(runtime?.state ?? NO_STATE);
     return {
       format: 1,
       kind: "cluster",
@@ -85,6 +87,7 @@ class Gatherer {
       controller: reporter?.hasConsensus ? confirmedController(runtime)?.name : undefined,
       health: overallHealth(health, tables.members),
       ...tables,
+      ...evicted.length > 0 && { evicted },
       events: events.slice(-MAX_EVENTS),
       inventory,
     };
