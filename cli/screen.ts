@@ -14,6 +14,7 @@ import {
   viewOf,
   zonesOf,
 } from "../dashboard/core/reading.ts";
+import { describeDataSafety } from "../dashboard/core/data_safety.ts";
 import { kindNoticesOf } from "../dashboard/core/inventory_words.ts";
 import { counted, duration, percent } from "../dashboard/core/words.ts";
 import type { Status } from "../dashboard/status.ts";
@@ -34,12 +35,12 @@ export function eventsOf({ events, atMs: nowMs }: Status, max: number): readonly
   return rows.length === 0 ? [] : ["", ...table(["AGO", "EVENT"], rows)];
 }
 
-function summary(
-  { clusterName, self, health, members, partitions, coordination, inventory }: Status,
-): string[] {
+function summary(status: Status): string[] {
+  const { clusterName, self, health, members, partitions, coordination, inventory } = status;
   const up = members.filter(({ state }) => state !== "down").length;
   const facts = [
-    `${up} of ${counted(members.length, "member")} up`,
+    `${up} of ${counted(members.length + (status.evicted?.length ?? 0), "member")} up`,
+    ...health.failureTolerance === undefined ? [] : [`${health.failureTolerance} can fail`],
     ...partitions.length > 0 ? [counted(partitions.length, "partition")] : [],
     coordination,
     `as ${self} sees it`,
@@ -47,7 +48,7 @@ function summary(
   const verdict = colorize(health.status, toneOf(health.status));
   return [
     `${printable(clusterName)} is ${verdict}: ${printable(facts.join(", "))}`,
-    ...[...health.reasons, ...kindNoticesOf(inventory)].map((line) => printable(`  ${line}`)),
+    ...[describeDataSafety(status) ?? [], health.reasons, kindNoticesOf(inventory)].flat().map((line) => printable(`  ${line}`)),
   ];
 }
 

@@ -21,6 +21,12 @@ import { listen } from "../transport/server/listen.ts";
 
 const SLOW = { timeout: 120_000 };
 
+async function failTask(tasks, id: string, message: string): Promise<void> {
+  await tasks.add(1, { id, attempts: 1 });
+  await using _ = tasks.work(() => Promise.reject(new Error(message)));
+  await tasks.result(id).catch(() => {});
+}
+
 describe("the page in a browser", needsBrowser(), () => {
   let browser: Browser;
   before(async () => void (browser = await openBrowser()), SLOW);
@@ -130,6 +136,55 @@ describe("the page in a browser", needsBrowser(), () => {
         assertEquals(await field.inputValue(), "");
       }, Array(2).fill(`${base}/pause-queue?t=1`));
     }
+  });
+
+  it("keeps the focus and an open panel on their queue when rows change places", SLOW, async () => {
+    const secret = crypto.randomUUID();
+    await using cluster = await Cluster.join({ listen: "127.0.0.1:0", secret, logger: false });
+    const [a, b] = [queue(cluster, "a"), queue(cluster, "b")];
+    for (const tasks of [a, b]) await failTask(tasks, "1", "refused");
+    const app = new Hono().route("/cluster", cluster.api({ details: true }));
+    await using server = await listen({ fetch: app.fetch });
+    await visit(`http://${server.addr}/cluster`, {}, async (page) => {
+      await page.locator("#queues summary", { hasText: /^a last/ }).click();
+      await page.getByRole("button", { name: "Pause a" }).focus();
+      // A task without a worker moves its queue to the top.
+      await b.add(2);
+      await page.locator("#queues tbody tr:first-child th", { hasText: "b" }).waitFor();
+      assertEquals(await page.locator("#queues [open] b").allTextContents(), ["a"]);
+      await page.keyboard.press("Enter");
+      assertEquals(await page.locator("#question").textContent(), "Pause the queue a?");
+    });
+  });
+
+  it("lists failed tasks as text, retries one, and reports a timeout", SLOW, async () => {
+    const secret = crypto.randomUUID();
+    await using cluster = await Cluster.join({ listen: "127.0.0.1:0", secret, logger: false });
+    const tasks = queue(cluster, "mail");
+    await failTask(tasks, "1", "<img src=x> was refused");
+    await failTask(tasks, "2", "the mailbox is full");
+    const hung = Promise.withResolvers();
+    let hangs = false;
+    const app = new Hono().post("*", (_, next) => hangs ? hung.promise : next())
+      .route("/cluster", cluster.api());
+    await using server = await listen({ fetch: app.fetch });
+    const url = `http://${server.addr}/cluster`;
+    await visit(url, {}, async (page) => {
+      await page.getByRole("button", { name: "Failed tasks of mail" }).click();
+      await page.getByLabel("Cluster secret").fill(secret);
+      await page.keyboard.press("Enter");
+      await page.locator("#tasks").getByText("<img src=x> was refused").waitFor();
+      await page.getByRole("button", { name: "Retry 1" }).click();
+      await page.getByText("1 is back in the queue.").waitFor();
+      const { waiting, failed } = await tasks.stats();
+      assertEquals([waiting, failed], [1, 1]);
+      hangs = true;
+      await page.getByRole("button", { name: "Retry 2" }).click();
+      await page.getByText("timed out after 10 s. The change may have taken effect.").waitFor();
+      hung.resolve(new Response());
+      await page.keyboard.press("Escape");
+      await page.locator("#tasks li").waitFor({ state: "detached" });
+    }, ["failed-tasks", "retry-task", "retry-task"].map((path) => `${url}/${path}`));
   });
 
   it("does not ask for the secret outside a secure context", SLOW, async () => {

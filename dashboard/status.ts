@@ -11,6 +11,8 @@ export interface Health {
   /** Whether the reporting member can take requests. */
   readonly ready: boolean;
   readonly reasons: readonly string[];
+  /** How many members can fail now without stopping the cluster or losing data. Absent for a `Node`, and from 0.9.0. */
+  readonly failureTolerance?: number | undefined;
 }
 
 /** `waiting`: it answers, but the member that was asked knows of no working cluster with it. The last three are states of a `Node`. */
@@ -148,6 +150,8 @@ export interface Status {
   /** The queried member's health; also `degraded` if a peer is unreachable or has a divergent view. */
   readonly health: Health;
   readonly members: readonly MemberStatus[];
+  /** The members that were evicted, and not replaced or removed. Absent if there are none. */
+  readonly evicted?: readonly string[] | undefined;
   readonly partitions: readonly PartitionStatus[];
   /** The moves in progress. */
   readonly moves: readonly MoveStatus[];

@@ -130,6 +130,28 @@ describe("the failure tolerance", () => {
   }
 });
 
+describe("a member that returns after an outage of the majority", () => {
+  for (const disk of [false, true]) {
+    for (const survivor of "abc") {
+      it(`was offline since its start, for ${survivor} with disk: ${disk}`, async () => {
+        const machines = await Machines.with("abc", { disk });
+        const offline = [];
+        const { cluster } = machines.of(survivor);
+        cluster.addEventListener("up", ({ detail }) => detail.member.self || offline.push(detail));
+        const others = "abc".replace(survivor, "");
+        machines.kill(others);
+        await machines.advance(12_000);
+        for (const name of others) machines.start(name);
+        await machines.advance(20_000);
+        assertEquals(offline.length, 2);
+        for (const { offlineMs } of offline) {
+          assert(offlineMs >= 11_000 && offlineMs < 22_000, `${offlineMs} ms`);
+        }
+      });
+    }
+  }
+});
+
 describe("remove() of the only copy", () => {
   it("needs force, and the member sets its data aside when it returns", async () => {
     const machines = await Machines.with("abc", { disk: true, replicas: 1 });

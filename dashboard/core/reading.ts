@@ -7,7 +7,7 @@ import { compareNumbered } from "../../kit/pure/names.ts";
 import { listed } from "../../kit/pure/words.ts";
 import type { Health, MemberStatus, MoveStatus, Status } from "../status.ts";
 import { liveReplicasOf } from "./data_safety.ts";
-import { counted, duration, percent, size } from "./words.ts";
+import { duration, percent, size } from "./words.ts";
 
 /** The severity with which a value is displayed. */
 export type Tone = "good" | "warn" | "bad" | "plain";
@@ -42,12 +42,6 @@ export function overallHealth(own: Health, members: readonly MemberStatus[]): He
     reasons: [...own.reasons, ...found],
     ...own.failureTolerance !== undefined && { failureTolerance: own.failureTolerance },
   };
-}
-
-/** The cluster's margin in words, if the member reports one. */
-export function describeTolerance({ failureTolerance }: Health): string | undefined {
-  if (failureTolerance === undefined) return undefined;
-  return `${failureTolerance === 0 ? "no member" : counted(failureTolerance, "member")} can fail`;
 }
 
 /** Members by zone, both in order. Those without a zone have the empty one. */

@@ -16,7 +16,7 @@ import { Watchers } from "../../../kit/watch.ts";
 import { STORES } from "../../store/caller/endpoint.ts";
 import { defaultMaxDataBytes } from "../../store/memory/default_budget.ts";
 import { RateLimiter } from "../../member/handoff/rate_limiter.ts";
-import { type ClusterHealth, failedHealth } from "../../member/monitoring/health.ts";
+import { type ClusterHealth, criticalHealth, failedHealth } from "../../member/monitoring/health.ts";
 import { memberPacer } from "../../member/monitoring/overload.ts";
 import type { ResolvedOptions } from "../../member/resolved_options.ts";
 import type { MemberEngine } from "../../member/runtime_context.ts";
@@ -32,13 +32,9 @@ import { type Timing, timingOf } from "../../coordination/core/timing.ts";
 
 /** Pending calls may always take this much heap. */
 const MIN_PENDING_BYTES = 64 * 1024 * 1024;
-const UNRESPONSIVE: ClusterHealth = Object.freeze({
-  status: "critical",
-  ready: false,
-  reasons: Object.freeze([
-    "the member's thread has ended or does not renew its lease: give the process more CPU, or restart it",
-  ]),
-});
+const UNRESPONSIVE: ClusterHealth = /* @__PURE__ */ criticalHealth(
+  "the member's thread has ended or does not renew its lease: give the process more CPU, or restart it",
+);
 
 /** Options of {@link EngineMirror}. */
 export interface EngineMirrorOptions {

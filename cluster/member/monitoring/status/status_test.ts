@@ -10,6 +10,7 @@ import { gossip } from "../../../coordination/embedded.ts";
 import { engineInternalsOf } from "../../internals.ts";
 import type { JoinOptions } from "../../../join.ts";
 import { inMemory, memory, type MemoryCoordination } from "../../../coordination/memory/memory.ts";
+import { gatherInventory } from "../inventory/gather.ts";
 import { EventJournal } from "./journal.ts";
 import { internalsOf } from "../../internals.ts";
 import { monitorOf } from "./monitor.ts";
@@ -31,7 +32,7 @@ describe("GET /status", () => {
   it("includes each member's own report", async () => {
     const { a, b, c } = await three({ metadata: { version: "4.2" } });
     const { health, members, partitions } = await read(b);
-    assertEquals(health, { status: "healthy", ready: true, reasons: [] });
+    assertEquals(health, { status: "healthy", ready: true, reasons: [], failureTolerance: 1 });
     assertEquals(
       members.map((
         one,
@@ -73,18 +74,62 @@ describe("GET /status", () => {
         `${label} ${count}/${of} ${tone}`.trim()
       );
     };
-    assertEquals((await figures()).at(-1), "Fully replicated 12/12");
+    assertEquals((await figures()).at(-1), "Fewest live replicas 3/3");
     world.pause("c", 60_000);
     await world.advance(10_000);
     assertEquals(await figures(), [
       "Partitions served 12/12",
       "Members up 2/3 warn",
       "Views in sync 2/2",
-      "Fully replicated 0/12 warn",
+      "Fewest live replicas 2/3 warn",
     ]);
     world.pause("b", 60_000);
     await world.advance(10_000);
     assertEquals((await figures())[0], "Partitions served 0/12 bad");
+  });
+
+  it("says what a dead member means for the data, also after its eviction", async () => {
+    const { world, a } = await three();
+    await a.store("orders").set("1", "tea");
+    world.crash("c");
+    for (const afterMs of [10_000, 120_000]) {
+      await world.advance(afterMs);
+      const page = await (await a.api().request("/", accepting("text/html"))).text();
+      assertStringIncludes(page, "Without c, every partition has at least 2 live replicas, so its");
+      assertMatch(page, /The controller is [ab]\./);
+      assertMatch(page, /Members up<\/dt><dd><b class="warn">2<\/b> of 3/);
+      assertStringIncludes(page, "Members that can fail</dt><dd><b>0</b>");
+    }
+    assertEquals((await read(a)).evicted, ["c"]);
+  });
+
+  it("names the data that only a dead member has", async () => {
+    const { world, a } = await three({ replicas: 1 });
+    for (let key = 0; key < 100; key++) await a.store("orders").set(`${key}`, "tea");
+    world.pause("c", 60_000);
+    await world.advance(10_000);
+    const page = await (await a.api().request("/", accepting("text/html"))).text();
+    assertStringIncludes(page, "Without c, the data of 4 of 12 partitions is unavailable");
+    assertMatch(page, /data-label="entries">\d+ <small class="warn">partial/);
+  });
+
+  it("marks every count that is not complete", async () => {
+    const { world, a } = await three();
+    for (let key = 0; key < 100; key++) await a.store("orders").set(`${key}`, "tea");
+    for (const name of "bc") world.pause(name, 12_000);
+    await world.advance(8_000);
+    const page = await (await a.api().request("/", accepting("text/html"))).text();
+    assertStringIncludes(page, 'data-label="entries"><span class="warn">unknown');
+    assertStringIncludes(page, "reaches no majority, so it cannot serve the data");
+    const runtime = engineInternalsOf(a, "test").running("test");
+    const query = { details: false, prefix: "", limit: 10 };
+    let inventory;
+    for (let step = 0; step < 300; step++) {
+      inventory = await world.during(gatherInventory(runtime, query, 20));
+      assert(inventory.stores[0].entries === 100 || inventory.uncounted > 0, `step ${step}`);
+      await world.advance(50);
+    }
+    assertEquals([inventory.stores[0].entries, inventory.uncounted], [100, undefined]);
   });
 
   it("every member reports the one whose view is stuck", async () => {
