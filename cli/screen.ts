@@ -48,7 +48,9 @@ function summary(status: Status): string[] {
   const verdict = colorize(health.status, toneOf(health.status));
   return [
     `${printable(clusterName)} is ${verdict}: ${printable(facts.join(", "))}`,
-    ...[describeDataSafety(status) ?? [], health.reasons, kindNoticesOf(inventory)].flat().map((line) => printable(`  ${line}`)),
+    ...[describeDataSafety(status) ?? [], health.reasons, kindNoticesOf(inventory)].flat().map((
+      line,
+    ) => printable(`  ${line}`)),
   ];
 }
 

@@ -39,7 +39,12 @@ describe("Cluster", () => {
     const { members } = await cluster(["a", "b", "c", "d"]);
     for (const one of members) {
       assertEquals(namesOf(one.members), ["a", "b", "c", "d"]);
-      assertEquals([led(one), one.health], [16, { status: "healthy", ready: true, reasons: [] }]);
+      assertEquals([led(one), one.health], [16, {
+        status: "healthy",
+        ready: true,
+        reasons: [],
+        failureTolerance: 1,
+      }]);
       assertEquals(namesOf(one.replicas("user:42")), namesOf(members[0]!.replicas("user:42")));
       assertEquals(one.version, members[0]!.version);
     }

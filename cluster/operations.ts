@@ -17,6 +17,7 @@ import {
   type PartitionRecord,
   type State,
 } from "./coordination/core/state.ts";
+import { assertConsensus } from "./coordination/coordination.ts";
 import { ClusterError } from "./coordination/errors.ts";
 import type { PartitionMove, Rebalance } from "./member/monitoring/event_map.ts";
 import { dueUpgrade } from "./coordination/core/levels.ts";
@@ -59,6 +60,8 @@ export async function remove(
   name: string,
   { force, signal }: { readonly force: boolean; readonly signal?: AbortSignal | undefined },
 ): Promise<void> {
+  const isMissing = missingMembers(runtime.state).includes(name);
+  if (!isMissing) assertConsensus(runtime.coordination, "remove a member");
   const { length } = force ? [] : partitionsOnlyOn(runtime.state, name);
   if (length > 0) {
     throw new ClusterError(
@@ -73,7 +76,6 @@ export async function remove(
   for (const id of former) await evict(id);
   if (former.length > 0 && (known === undefined || known.session !== undefined)) return;
   const departed = departureOf(runtime.state, name);
-  const isMissing = missingMembers(runtime.state).includes(name);
   if (known === undefined && !isMissing) {
     if (departed?.reason === "evicted") return;
     throw noMember(name);
@@ -81,7 +83,10 @@ export async function remove(
   const outcome = await evict(known?.id ?? memberId(name, departed?.incarnation ?? 0));
   if (outcome.done || former.length > 0) return;
   if (outcome.reason === "alive") {
-    throw new ClusterError("alive", `Cannot remove ${name} as it is live: call leave() on that member`);
+    throw new ClusterError(
+      "alive",
+      `Cannot remove ${name} as it is live: call leave() on that member`,
+    );
   }
   // A replacement, or an earlier attempt whose response was lost, may have ended the shortfall.
   if (!isMissing || missingMembers(runtime.state).includes(name)) throw noMember(name);

@@ -115,6 +115,7 @@ function whoeverDecides(it: It): void {
       status: "healthy",
       ready: true,
       reasons: [],
+      failureTolerance: 0,
     }]);
     assert(a.isLeader("user:42") && a.isReplica("user:42"));
     await a.close();
@@ -125,7 +126,13 @@ function whoeverDecides(it: It): void {
     await ground.after(0, () => {
       for (const one of members) {
         assertEquals(namesOf(one.members), ["a", "b", "c", "d"]);
-        assertEquals([led(one), one.health], [16, { status: "healthy", ready: true, reasons: [] }]);
+        const { failureTolerance, ...health } = one.health;
+        assertEquals([led(one), health], [16, { status: "healthy", ready: true, reasons: [] }]);
+        // Four members have three voters, where the members vote.
+        assertEquals(
+          failureTolerance,
+          ["raft", "memory"].includes(one.config.coordination) ? 1 : 2,
+        );
         assertEquals(tableOf(one), tableOf(members[0]));
       }
       assertEquals(members.filter((one) => one.isLeader("user:42")).length, 1);

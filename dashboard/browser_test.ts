@@ -17,6 +17,7 @@ import { exclusive, once } from "../cluster/services/objects/mod.ts";
 import { needsBrowser, openBrowser } from "../tests/_harness_browser.ts";
 import { freePorts } from "../tests/_free_ports.ts";
 import { MemberProcess } from "../tests/_harness_members.ts";
+import { eventually } from "../tests/support/program.ts";
 import { listen } from "../transport/server/listen.ts";
 
 const SLOW = { timeout: 120_000 };
@@ -24,7 +25,7 @@ const SLOW = { timeout: 120_000 };
 async function failTask(tasks, id: string, message: string): Promise<void> {
   await tasks.add(1, { id, attempts: 1 });
   await using _ = tasks.work(() => Promise.reject(new Error(message)));
-  await tasks.result(id).catch(() => {});
+  await eventually("it has failed", async () => (await tasks.get(id)).state === "failed");
 }
 
 describe("the page in a browser", needsBrowser(), () => {

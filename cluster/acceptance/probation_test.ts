@@ -58,7 +58,8 @@ describe("probationMs", () => {
   it("shows what is held in a healthy cluster, and drops it when the time has passed", async () => {
     const { machines, a } = await deployed();
     for (const { cluster } of machines.all) {
-      assertEquals(cluster.health, { status: "healthy", ready: true, reasons: [] });
+      const { status, ready, reasons } = cluster.health;
+      assertEquals([status, ready, reasons], ["healthy", true, []]);
     }
     const [{ member, partition }] = await heldOf(a);
     assertEquals(a.cluster.partitions[partition].replicas.length, 4);

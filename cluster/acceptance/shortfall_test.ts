@@ -116,14 +116,16 @@ describe("the record of an eviction", () => {
 });
 
 describe("the failure tolerance", () => {
-  for (const [names, options, tolerance] of [
-    ["a", {}, 0],
-    ["abcde", {}, 2],
-    ["abcde", { replicas: 2 }, 1],
-    ["abc", { replicas: 1 }, 0],
-    ["abc", { minReplicas: 3 }, 0],
-    ["abc", { minReplicas: 1 }, 1],
-  ]) {
+  for (
+    const [names, options, tolerance] of [
+      ["a", {}, 0],
+      ["abcde", {}, 2],
+      ["abcde", { replicas: 2 }, 1],
+      ["abc", { replicas: 1 }, 0],
+      ["abc", { minReplicas: 3 }, 0],
+      ["abc", { minReplicas: 1 }, 1],
+    ]
+  ) {
     it(`of ${names.length} members with ${JSON.stringify(options)} is ${tolerance}`, async () => {
       assertHealth(await Machines.with(names, options), "healthy", tolerance);
     });

@@ -34,7 +34,12 @@ const REPORT = record({
     runtime: text,
     version: optional(number),
     viewHash: text,
-    health: record({ status: text, ready: flag, reasons: list(text), failureTolerance: optional(number) }),
+    health: record({
+      status: text,
+      ready: flag,
+      reasons: list(text),
+      failureTolerance: optional(number),
+    }),
     votes: optional(flag),
     hearsMajority: optional(flag),
     encryption: optional(text),

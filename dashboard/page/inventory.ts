@@ -149,7 +149,9 @@ function job(job: JobStatus, nowMs: number): Markup {
       [remarksOf(run), run.error].filter(Boolean).join(": "),
     ]),
   );
-  return markup`<details data-job="${name}"${key(name)}><summary><b>${name}</b><code>${scheduleOf(job)}</code>
+  return markup`<details data-job="${name}"${key(name)}><summary><b>${name}</b><code>${
+    scheduleOf(job)
+  }</code>
 <span>${job.nextMs !== undefined && "next "}${nextRunOf(job, nowMs)}</span>
 <span class="marks" aria-hidden="true">${marks}</span><span>${lastRun}</span>
 <small>${outcomesOf(job)}</small><bdi class="bad error">${error}</bdi></summary>${
@@ -174,7 +176,9 @@ function queues(inventory: Inventory, nowMs: number): Markup {
     oldestReadyOf(queue),
     markup`<span class="${workersToneOf(queue)}">${queue.workers}</span>`,
     ...[queue.added, queue.done, queue.failedAttempts].map(compact),
-    markup`${pauseButton(queue.name, queue.isPaused)} ${queue.failed > 0 && failedButton(queue.name)}`,
+    markup`${pauseButton(queue.name, queue.isPaused)} ${
+      queue.failed > 0 && failedButton(queue.name)
+    }`,
   ]);
   const titles = [
     "Queue",
@@ -227,7 +231,11 @@ function stores(inventory: Inventory): Markup {
 ${
     scrolling(
       "Stores",
-      facts(["Store", "Entries", "Size", "Hit rate", "Evictions", "Failures"], rows, inventory.stores),
+      facts(
+        ["Store", "Entries", "Size", "Hit rate", "Evictions", "Failures"],
+        rows,
+        inventory.stores,
+      ),
     )
   }`;
 }

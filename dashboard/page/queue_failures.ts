@@ -6,7 +6,9 @@ import { key, type Markup, markup } from "./markup.ts";
 export function queueFailures({ queues }: Inventory, nowMs: number): Markup {
   const failures = queues.map(({ name, lastFailure }) =>
     lastFailure &&
-    markup`<details${key(name)}><summary><b>${name}</b> last failed ${relative(lastFailure.atMs, nowMs)}:
+    markup`<details${key(name)}><summary><b>${name}</b> last failed ${
+      relative(lastFailure.atMs, nowMs)
+    }:
 <bdi class="bad">${lastFailure.trace.split("\n", 2).join(" ").slice(0, 200)}</bdi></summary>
 <pre>${lastFailure.trace}</pre></details>`
   );

@@ -73,7 +73,8 @@ export function settled(all: readonly Cluster[]): Promise<void> {
   return eventually(() => {
     for (const one of all) {
       const led = one.partitions.filter(({ id }) => one.isLeader(id)).length;
-      assertEquals(one.health, { status: "healthy", ready: true, reasons: [] });
+      const { status, ready, reasons } = one.health;
+      assertEquals([status, ready, reasons], ["healthy", true, []]);
       assertEquals([one.members.length, one.version], [all.length, all[0]!.version]);
       assert(Math.abs(led - one.partitions.length / all.length) < 1, `one leads ${led}`);
     }

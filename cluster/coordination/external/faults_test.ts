@@ -107,7 +107,12 @@ for (const { strategy, needs, start, optionsOf, pinned, drop, copy } of SERVICES
         members.join("b", { partitions: 2, ...isShared && { listen: addr } });
         const line = await members.logged(/^a: a peer does not reach this member.*CK_ADVERTISE/);
         assert(line.includes(`${addr}, as ${cause}`), line);
-        assertEquals(a.health, { status: "degraded", ready: true, reasons: [line.slice(3)] });
+        assertEquals(a.health, {
+          status: "degraded",
+          ready: true,
+          reasons: [line.slice(3)],
+          failureTolerance: 0,
+        });
       });
     }
 

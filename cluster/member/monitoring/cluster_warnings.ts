@@ -36,7 +36,11 @@ export class ClusterWarnings {
     this.#members = state.members;
     const { clock, logger, coordination, local } = this.#context;
     const own = state.members.find(({ id }) => id === local.member);
-    const conditions = [describeUnwritable(state), describeShortfall(state), own && describeQuarantine(own)];
+    const conditions = [
+      describeUnwritable(state),
+      describeShortfall(state),
+      own && describeQuarantine(own),
+    ];
     for (const text of conditions) {
       if (text !== undefined && !this.#conditions.includes(text)) logger.warn(text);
     }

@@ -142,7 +142,12 @@ describe("the voters of a persistent cluster shrink", () => {
     await time.during(cluster.drain("c"));
     await stop("c");
     await machines.advance(3_000);
-    assertEquals(cluster.health, { status: "healthy", ready: true, reasons: [] });
+    assertEquals(cluster.health, {
+      status: "healthy",
+      ready: true,
+      reasons: [],
+      failureTolerance: 0,
+    });
     await time.during(cluster.remove("c"));
   });
 

@@ -16,7 +16,11 @@ import { Watchers } from "../../../kit/watch.ts";
 import { STORES } from "../../store/caller/endpoint.ts";
 import { defaultMaxDataBytes } from "../../store/memory/default_budget.ts";
 import { RateLimiter } from "../../member/handoff/rate_limiter.ts";
-import { type ClusterHealth, criticalHealth, failedHealth } from "../../member/monitoring/health.ts";
+import {
+  type ClusterHealth,
+  criticalHealth,
+  failedHealth,
+} from "../../member/monitoring/health.ts";
 import { memberPacer } from "../../member/monitoring/overload.ts";
 import type { ResolvedOptions } from "../../member/resolved_options.ts";
 import type { MemberEngine } from "../../member/runtime_context.ts";

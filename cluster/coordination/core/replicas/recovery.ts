@@ -63,7 +63,8 @@ export function partitionsOnlyOn(state: State, name: string): readonly number[] 
     const { inSync, displaced = [], recovering, storeGeneration, persistedGeneration } = record;
     const hasData = storeGeneration !== undefined && persistedGeneration === undefined;
     if (!hasData && !(hasAppData && record.hasData)) return [];
-    const isHolder = inSync.some(isAbsent) || displaced.some(({ member }) => nameOf(member) === name);
+    const isHolder = inSync.some(isAbsent) ||
+      displaced.some(({ member }) => nameOf(member) === name);
     // During a recovery the record may be older than the replicas.
     return (recovering ? isHolder || isAwaited : isHolder && !inSync.some(isLive)) ? id : [];
   });

@@ -125,9 +125,8 @@ describe("GET /status", () => {
     const query = { details: false, prefix: "", limit: 10 };
     let inventory;
     for (let step = 0; step < 300; step++) {
-      inventory = await world.during(gatherInventory(runtime, query, 20));
+      [inventory] = await Promise.all([gatherInventory(runtime, query, 20), world.advance(50)]);
       assert(inventory.stores[0].entries === 100 || inventory.uncounted > 0, `step ${step}`);
-      await world.advance(50);
     }
     assertEquals([inventory.stores[0].entries, inventory.uncounted], [100, undefined]);
   });
