@@ -322,16 +322,26 @@ describe("the operator's commands", needs("net", "read", "write", "run", "env", 
     assert(metrics.includes("clusterkit_") && !/"\/(drain|remove)"/.test(metrics));
   });
 
-  it("remove says that a member whose directory it gives up keeps running", SLOW, async () => {
-    const options = { secret: "s", coordination: raft({ dir: `${cwd}/a` }) };
-    const before = await join(options);
-    await before.store("s").set("key", 1);
-    await before.close();
-    await rm(`${cwd}/a/data`, { recursive: true });
-    await using a = await join(options);
-    assertStringIncludes((await run(0, a, ["remove", "a"])).out, "former directory of a");
-    assertEquals(await a.store("s").get("key"), undefined);
-  });
+  it(
+    "remove asks, and says that a member whose directory it gives up keeps running",
+    SLOW,
+    async () => {
+      const options = { secret: "s", coordination: raft({ dir: `${cwd}/a` }) };
+      const before = await join(options);
+      await before.store("s").set("key", 1);
+      await before.close();
+      await rm(`${cwd}/a/data`, { recursive: true });
+      await using a = await join(options);
+      const { err } = await run(1, a, ["remove", "a"]);
+      assertStringIncludes(err, "the only copy");
+      assertStringIncludes(err, "nothing was changed");
+      assertStringIncludes(
+        (await run(0, a, ["remove", "a", "--yes"])).out,
+        "former directory of a",
+      );
+      assertEquals(await a.store("s").get("key"), undefined);
+    },
+  );
 
   it("are refused by a cluster without a secret, which shows no details either", SLOW, async () => {
     await using cluster = await join();

@@ -108,6 +108,8 @@ describe("after recover()", () => {
     const { machines, a } = await recovered("abc", "bc", KEYS.slice(0, 3));
     await increment(machines, a, { to: 2, keys: KEYS.slice(0, 3), withinMs: 1_000 });
     await increment(machines, a, { to: 1, keys: KEYS.slice(3), withinMs: 1_000 });
+    assertEquals(a.cluster.health.status, "degraded");
+    for (const name of "bc") await machines.time.during(a.cluster.remove(name));
     assertEquals(a.cluster.health.status, "healthy");
   });
 
@@ -126,7 +128,7 @@ describe("after recover()", () => {
       assertSays(a, /only on the disks of .*: start one with its directory/);
       for (const name of "cde") {
         if (cure === "return") machines.start(name);
-        else await machines.time.during(a.cluster.remove(name).catch(() => {}));
+        else await machines.time.during(a.cluster.remove(name, { force: true }).catch(() => {}));
         await machines.advance(2_000);
       }
       await increment(machines, a, { to: cure === "return" ? 2 : 1, keys: stranded });

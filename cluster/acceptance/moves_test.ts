@@ -156,7 +156,7 @@ describe("rebalancing", () => {
       "critical",
       "4 partitions without a leader",
     ]);
-    await machines.time.during(cluster.remove("c"));
+    await machines.time.during(cluster.remove("c", { force: true }));
     await machines.advance(200);
     machines.assertOneCluster("ab");
     assertEquals(events.filter((event) => event === "partitionLost").length, 4);

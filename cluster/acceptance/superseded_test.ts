@@ -165,7 +165,7 @@ describe("members that recover() gave up", () => {
     const { cluster } = machines.of("a");
     machines.kill("bc");
     await recover(machines);
-    for (const name of "bc") await machines.time.during(cluster.remove(name));
+    for (const name of "bc") await machines.time.during(cluster.remove(name, { force: true }));
     for (const name of "de") machines.start(name);
     await machines.advance(10_000);
     await write(machines, "a", "paid");
@@ -175,7 +175,7 @@ describe("members that recover() gave up", () => {
     assert(surviving.length > 0);
     await resume(machines, "bc");
     // The replicas that replace those of `a` get higher ids than any of the successor.
-    await machines.time.during(machines.of("b").cluster.remove("a"));
+    await machines.time.during(machines.of("b").cluster.remove("a", { force: true }));
     await machines.advance(4_000);
     await write(machines, "b", "cancelled");
     machines.kill("bcde");

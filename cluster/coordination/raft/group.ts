@@ -27,7 +27,7 @@ import { memberOfRaftId, raftId } from "./raft_id.ts";
 import type { RaftStores } from "../storage/member_storage.ts";
 import { secondsOf, versionAt, VERSIONS_PER_SECOND } from "../core/versions.ts";
 import { ClusterError } from "../errors.ts";
-import { type DiskCheck, diskCheck } from "./log_checks.ts";
+import { type DiskCheck, diskCheck, UnwritableDisk } from "./log_checks.ts";
 import { timingOf } from "../core/timing.ts";
 
 /** Options of {@link RaftGroup}. */
@@ -77,6 +77,7 @@ export class RaftGroup {
   readonly node: RaftNode<Outcome>;
   readonly controller: Controller;
   readonly checkDisk: DiskCheck;
+  readonly disk: UnwritableDisk;
   readonly elections: ElectionGuard;
   readonly #machine: ClusterStateMachine;
   readonly #moved: Moved = new Map();
@@ -95,6 +96,7 @@ export class RaftGroup {
     this.node = node;
     this.#storedCommitIndex = node.status.commitIndex;
     this.checkDisk = diskCheck(node, leaseMs);
+    this.disk = new UnwritableDisk(strategyOptions.clock);
     this.elections = new ElectionGuard(
       node,
       strategyOptions.clock,
@@ -136,6 +138,7 @@ export class RaftGroup {
     const electionTimeoutMs = timingOf(options.leaseMs).electionMs;
     const controlPlane: ControlPlane = {
       unreachable: (peer) => suspect?.(memberOfRaftId(peer)),
+      unwritable: (error) => group?.disk.refused(error),
       accepts: (message) => group?.elections.accepts(message) ?? !message.type.startsWith("vote"),
     };
     const node = await RaftNode.open<Outcome>({

@@ -4,6 +4,8 @@
  *
  * @module
  */
+import type { Clock } from "../../../kit/clock.ts";
+import { wordOf } from "../../../kit/pure/words.ts";
 import type { RaftNode } from "../../../raft/mod.ts";
 import type { Outcome } from "../core/commands.ts";
 import { ExpiryTracker } from "../core/sessions/session_expiry.ts";
@@ -13,6 +15,29 @@ import { memberOfRaftId } from "./raft_id.ts";
 
 const HUNG_LOG =
   "the disk of the Raft log does not respond, so this member leads nothing: check its volume";
+
+/** A peer whose stream was refused dials again within this long. */
+const REDIAL_MS = 15_000;
+
+/** Remembers that the node refuses its peers' streams, as it cannot store their storage IDs. */
+export class UnwritableDisk {
+  readonly #clock: Clock;
+  #last: { readonly cause: string; readonly untilMs: number } | undefined;
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  /** Cause and remedy, while it lasts. */
+  get problem(): string | undefined {
+    if (this.#last === undefined || this.#clock.now() > this.#last.untilMs) return undefined;
+    return `cannot vote, as its disk takes no writes: free space on it, or replace it (${this.#last.cause})`;
+  }
+
+  refused(error: unknown): void {
+    this.#last = { cause: wordOf(error), untilMs: this.#clock.now() + REDIAL_MS };
+  }
+}
 
 /** Returns the fault of a node whose disk hangs, which then gives up the Raft leadership. */
 export type DiskCheck = (nowMs: number) => string | undefined;

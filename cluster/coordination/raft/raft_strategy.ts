@@ -217,7 +217,7 @@ export class RaftStrategy extends SessionStrategy implements Strategy {
       quorumExpiresMs: () => this.#quorumExpiresMs,
       retired: () =>
         this.#migrationWait ?? this.#guard.waiting ?? this.#historyGuard.waiting ??
-          this.#historyGuard.abstaining,
+          this.#historyGuard.abstaining ?? identity.group?.disk.problem,
       hint: (addr) => this.#controller.hint(addr),
       denied: (error) => this.sessions.refuse(error),
     });

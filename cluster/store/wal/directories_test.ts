@@ -99,7 +99,7 @@ describe("members that start with empty directories", () => {
       '"a", "b": run "ck-cluster remove',
     );
     assertEquals(clock.now(), startMs);
-    for (const name of "ab") await voter.remove(name);
+    for (const name of "ab") await voter.remove(name, { force: true });
     await voter.restore(backup.stream());
     await world.advance(1_000);
     assertEquals(await read(voter), ["old"]);
@@ -202,7 +202,7 @@ describe("members that start with empty directories", () => {
       for (const name of "ab") {
         await world.advance(3_000);
         assertEquals(done, 0);
-        await voter.remove(name);
+        await voter.remove(name, { force: true });
       }
       await Promise.all(calls);
     });
@@ -251,8 +251,9 @@ describe("members that start with empty directories", () => {
         await world.advance(10_000);
         assertEquals([isDrained, held()], [false, 0]);
         assertMatch(reasons(voter), /the drain of "a" waits, as "b", "c" can take no replicas/);
-        if (end === "remove()") { for (const name of "bc") await voter.remove(name); }
-        else await goBack();
+        if (end === "remove()") {
+          for (const name of "bc") await voter.remove(name, { force: true });
+        } else await goBack();
         await drain;
         const values = end === "remove()" ? ["old", undefined] : ["old"];
         assertEquals([(await read(voter)).sort(), voter.health.reasons], [values, []]);
@@ -275,10 +276,10 @@ describe("members that start with empty directories", () => {
 
   it("serve again once remove() has given up each directory", async () => {
     const { world, goBack, voter, errors } = await mistaken();
-    await voter.remove("a");
+    await voter.remove("a", { force: true });
     await world.advance(5_000);
     assertMatch(reasons(voter), /directories of "b", /);
-    await voter.remove("b");
+    await voter.remove("b", { force: true });
     assertEquals([await read(voter), errors.includes("partitionLost")], [[undefined], true]);
     await assertRejects(() => voter.remove("b"), Error, "it is live");
     await write(voter, "new");

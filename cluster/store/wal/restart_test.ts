@@ -67,7 +67,7 @@ describe("stores on disks", () => {
     const { world, a, errors } = await threeMembers({ replicas: 1 });
     world.crash("c");
     await world.advance(5_000);
-    await a.remove("c");
+    await a.remove("c", { force: true });
     assertEquals([(await read(a)).toSorted(), errors.includes("partitionLost")], [
       [1, undefined],
       true,
@@ -138,7 +138,7 @@ describe("stores on disks", () => {
     await join("c");
     await world.advance(8_000);
     assertEquals([a.health.status, errors], ["critical", []]);
-    await a.remove("c");
+    await a.remove("c", { force: true });
     await world.advance(2_000);
     assert(errors.includes("partitionLost"));
   });

@@ -107,7 +107,7 @@ describe("a data log that has lost its end", () => {
     const { join, voter } = await crashed("abc");
     const a = await join("a");
     await assertRefused(a.store("s").get(KEYS[0]), "tooFewReplicas", 'Restart or remove "');
-    for (const name of "bc") await voter.remove(name);
+    for (const name of "bc") await voter.remove(name, { force: true });
     assertEquals(await startReads(a).done, ["valid"]);
   });
 

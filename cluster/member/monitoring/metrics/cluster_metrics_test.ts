@@ -100,7 +100,7 @@ describe("cluster.metricsRoutes()", () => {
     await coordination.advance(8_000);
     await assertShows(a, "partitions_without_leader 4", 'health_status{status="critical"} 1');
     await assertShows(b, "has_majority 0", "ready 0");
-    await a.remove("b");
+    await a.remove("b", { force: true });
     await coordination.advance(8_000);
     await assertShows(a, "partitions_lost_total 4", "partitions_without_leader 0");
   });

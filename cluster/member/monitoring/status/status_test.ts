@@ -308,7 +308,7 @@ describe("lost partitions", () => {
     const ids = a.partitions.filter(({ leader }) => leader.name === "c").map(({ id }) => id);
     world.crash("c");
     await world.advance(5_000);
-    await a.remove("c");
+    await a.remove("c", { force: true });
     await world.advance(2_000);
     const later = await join("d");
     await world.advance(5_000);
