@@ -4,7 +4,7 @@
  *
  * To share data, each copy of your server calls {@link Cluster.join}. The copies keep three replicas
  * of each key in their own memory, so any one of three may crash. Those on one machine find each
- * other. On several machines, set `CK_SEEDS` and `CK_SECRET`.
+ * other. On several machines, set `CK_SEEDS`, `CK_SECRET` and `CK_DIR`.
  *
  * @example A Hono server whose copies share a counter
  * ```ts

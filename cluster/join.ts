@@ -18,7 +18,7 @@ import { joinPlaces } from "./start/options/misplaced_options.ts";
 import { fail, seedsOf } from "./start/options/option_checks.ts";
 import { startStep } from "./start/start_step.ts";
 import type { ResolvedOptions } from "./member/resolved_options.ts";
-import { LocalCopies } from "./start/local/local_copies.ts";
+import { LocalCopies, type SecretKind } from "./start/local/local_copies.ts";
 import type { Port } from "./start/network/port.ts";
 import type { Route } from "./start/network/rerouted.ts";
 import { isSandbox, SANDBOX_REMEDY } from "./start/local/sandbox.ts";
@@ -33,7 +33,8 @@ export interface JoinOptions extends Omit<ClusterOptions, "advertiseAddr"> {
   readonly seeds?: readonly string[];
   /**
    * `host:port` or `:port`; 0 takes a free port. Without a host, other machines reach it only if there is a `secret`, or if seeds or discovery
-   * are on other machines; the log says so. It then listens in the address family that it advertises.
+   * are on other machines. It then listens in the address family that it advertises.
+   * Beyond loopback, the join fails with a `TypeError` until `secret` and the place of the data are chosen.
    *
    * @default {CK_LISTEN} or ":7946"; the next free port if there are no seeds, discovery, `advertiseAddr` or `dir` either
    */
@@ -162,7 +163,9 @@ export async function listenAndJoin(
     let remedy = isSandbox()
       ? SANDBOX_REMEDY
       : "Give each member a port of its own, in 'listen' or CK_LISTEN";
-    if (listen === undefined && !advertiseAddr && seeds.length === 0 && isUnconfigured(member)) {
+    const isCopy = listen === undefined && !advertiseAddr && seeds.length === 0 &&
+      isUnconfigured(member);
+    if (isCopy) {
       copies = await startStep(logger, "looking for copies of this program", async () => {
         const { LocalCopies } = await loadModule(
           "cluster/start/local/local_copies",
@@ -188,16 +191,20 @@ export async function listenAndJoin(
         remedy,
         advertiseAddr,
         seeds,
+        isUnconfigured: isCopy,
         keepAlive,
         signal,
       }));
+    const generated = isCopy ? await generatedSecret(member, copies, signal) : undefined;
+    const secretKind = generated ? "generated" : member.secret ? "given" : "none";
     const cluster = make({
       ...own,
+      ...(generated && { secret: generated }),
       advertiseAddr: port.advertiseAddr,
       ...(copies &&
         {
           minClusterSize: member.minClusterSize ?? 1,
-          advertiseAddr: await register(copies, port, logger, signal),
+          advertiseAddr: await register(copies, port, secretKind, logger, signal),
           discovery: copies.discovery(),
         }),
     }, { onClosed, direct: port.direct, keepAlive, route: copies && routeOf(copies, member) });
@@ -227,15 +234,34 @@ function findsPeers({ coordination, discovery }: ResolvedOptions): boolean {
   return discovery !== undefined || backendOf(coordination)!.servers !== undefined;
 }
 
+/** The secret of an unconfigured copy that was given none. Without a private directory it is only in memory. */
+async function generatedSecret(
+  { secret, isOpen, logger }: ResolvedOptions,
+  copies: LocalCopies | undefined,
+  signal: AbortSignal | undefined,
+): Promise<string | undefined> {
+  if (secret !== undefined || isOpen) return undefined;
+  const candidate = crypto.getRandomValues(new Uint8Array(32)).toHex();
+  if (copies === undefined) return candidate;
+  const shared = await copies.sharedSecret(candidate, signal);
+  if (shared === undefined) {
+    logger.warn(
+      "this copy has no secret, since the running ones have none, so any user of this machine can join: stop all copies once, and they will generate one",
+    );
+  }
+  return shared;
+}
+
 /** Registers the member among the copies of its program. @returns Its advertised address. */
 async function register(
   copies: LocalCopies,
   { server, advertiseAddr }: Port,
+  secretKind: SecretKind,
   logger: ResolvedOptions["logger"],
   signal: AbortSignal | undefined,
 ): Promise<string> {
   const addr = await reachableAt(advertiseAddr, [], signal);
-  await copies.register(splitHostPort(addr)!.host, server.port);
+  await copies.register(splitHostPort(addr)!.host, server.port, secretKind);
   const other = await copies.otherEntryFile();
   if (other !== undefined) {
     logger.warn(

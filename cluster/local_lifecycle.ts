@@ -3,6 +3,7 @@ import type { BackupFile } from "./member/shutdown/final_backup.ts";
 import { detached } from "../kit/context.ts";
 import type { CallOptions } from "../kit/calls.ts";
 import { KeepAlive, keepAliveDuring } from "../kit/keep_alive.ts";
+import { isLoopbackAddr } from "../kit/pure/ip.ts";
 import { StoppedError } from "../kit/stopped_error.ts";
 import type { DirectStreams } from "../transport/direct/direct_streams.ts";
 import { withLongLivedStreams } from "../transport/conn/long_lived.ts";
@@ -28,6 +29,7 @@ import { rerouted, type Route } from "./start/network/rerouted.ts";
 import { redetect, watchAddress } from "./start/network/address_watch.ts";
 import { startStep } from "./start/start_step.ts";
 import { seedsOf } from "./start/options/option_checks.ts";
+import { assertChoicesMade } from "./start/options/required_choices.ts";
 import { monitorOf } from "./member/monitoring/status/monitor.ts";
 import type { Closable, ClusterAdmin } from "./member/cluster_access.ts";
 import { routeGuardOf } from "../transport/secure/route_guard.ts";
@@ -236,6 +238,9 @@ export class LocalLifecycle implements MemberLifecycle {
         "detecting its address",
         () => memberAddress({ advertiseAddr, peers, onFallback, signal }),
       );
+      if (this.direct === undefined && !isLoopbackAddr(this.addr)) {
+        assertChoicesMade(this.options, `advertises ${this.addr}`);
+      }
     }
     const loading = step(
       "loading modules",
@@ -251,9 +256,7 @@ export class LocalLifecycle implements MemberLifecycle {
     const [module, create] = await loading;
     const { createRuntime } = runtimeModule = module;
     if (this.#closing !== undefined) throw new StoppedError("start");
-    if (this.transport && this.direct === undefined && this.options.secret === undefined) {
-      routeGuardOf(this.transport)!.warnIfOpen("cluster", this.addr, this.options.logger.warn);
-    }
+    if (this.transport) routeGuardOf(this.transport)!.protect("cluster", this.options, logger.warn);
     const monitor = monitorOf(this.#cluster);
     const runtime: MemberRuntime = this.runtime = createRuntime(this.#cluster, {
       options: () => this.options,

@@ -125,7 +125,7 @@ export interface ClusterOptions extends MemberOptions {
    * @default {CK_ACCEPTED_SECRETS} one a line, or none
    */
   readonly acceptedSecrets?: readonly string[];
-  /** The use of `secret` for encryption. @default {CK_ENCRYPTION} or `"preferred"` */
+  /** The use of `secret` for encryption. @default {CK_ENCRYPTION} or `"required"` */
   readonly encryption?: Encryption;
   /**
    * Whether everyone who reaches the port may read the status, the dashboard and the metrics, which show the names of stores,

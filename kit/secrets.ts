@@ -10,15 +10,16 @@ import { shown } from "./pure/words.ts";
 /**
  * The use of a secret for encryption.
  *
- * - `"preferred"` encrypts, unless the peer has `"off"`.
  * - `"required"` always encrypts.
+ * - `"preferred"` encrypts, unless the peer has `"off"`.
  * - `"off"` only authenticates, unless the peer has `"required"`.
  */
 export type Encryption = "preferred" | "required" | "off";
 
 /** Each costs a trial decryption per handshake. */
 const MAX_ACCEPTED_SECRETS = 8;
-const MIN_GOOD_SECRET_CHARS = 16;
+/** The length that a secret needs beyond loopback. */
+export const MIN_SECRET_CHARS = 16;
 
 /** Returns the secret without surrounding line breaks, or `undefined` for `false`. @throws {TypeError} When it is malformed. */
 export function checkSecret(action: string, secret: unknown): string | undefined {
@@ -60,7 +61,7 @@ export function isEncryption(value: unknown): value is Encryption {
 export function checkEncryption(
   action: string,
   secret: string | undefined,
-  value: unknown = "preferred",
+  value: unknown = secret === undefined ? "preferred" : "required",
 ): Encryption {
   if (!isEncryption(value)) {
     const rule = `'encryption' must be "preferred", "required" or "off"`;
@@ -70,12 +71,9 @@ export function checkEncryption(
   throw new TypeError(`Cannot ${action} as required 'encryption' needs a 'secret'`);
 }
 
-/** Warns if the secret is short enough to be guessed from a recorded handshake. */
-export function warnIfShort(secret: string, warn: (message: string) => void): void {
-  if (secret.length >= MIN_GOOD_SECRET_CHARS) return;
-  warn(
-    `the secret has fewer than ${MIN_GOOD_SECRET_CHARS} characters, so it can be guessed from recorded traffic: make one with 'openssl rand -base64 32'`,
-  );
+/** Whether all secrets are short enough to be guessed from a recorded handshake. One long one permits a rotation. */
+export function areShort(secrets: readonly string[]): boolean {
+  return secrets.every(({ length }) => length < MIN_SECRET_CHARS);
 }
 
 function isSecret(value: unknown): value is string {

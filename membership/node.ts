@@ -242,7 +242,7 @@ export class Node extends TypedEventTarget<NodeEventMap> implements AsyncDisposa
    * address could be joined. The node keeps running and retrying.
    * @throws {StoppedError} When the node is stopped before or during the call.
    * @throws {Error} When a host name in `advertiseAddr` does not resolve. The node has not started.
-   * @throws {TypeError} When an address is invalid. The call has no effect.
+   * @throws {TypeError} When an address is invalid, or the node lacks a `secret` beyond loopback. The call has no effect.
    */
   async start(addresses: readonly string[] = [], options: CallOptions = {}): Promise<void> {
     warnIgnored("start", options, ["signal"]);

@@ -32,7 +32,7 @@ export interface ClientOptions {
   readonly headers?: Readonly<Record<string, string>>;
   /** The cluster's secret, for `store()`, `objects()` and `queue()`; not in a browser. It is proven, and never sent. */
   readonly secret?: string | undefined;
-  /** The use of `secret` for encryption, as on a member. @default {"preferred"} */
+  /** The use of `secret` for encryption, as on a member. @default {"required"} */
   readonly encryption?: Encryption;
   /** For members with `tls`; not in a browser. */
   readonly tls?: ClientTlsOptions;

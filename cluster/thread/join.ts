@@ -106,6 +106,8 @@ function configOf(
 ): EngineConfig {
   const { hooks, provide, discovery, tls } = resolved;
   const { name, clusterName, secret, acceptedSecrets, encryption, hash, minClusterSize } = resolved;
+  // The default depends on the secret, which the engine may generate.
+  const hasEncryption = (options.encryption ?? memberVariable("CK_ENCRYPTION")) !== undefined;
   const local = [
     "coordination",
     "hooks",
@@ -126,7 +128,7 @@ function configOf(
         clusterName,
         secret: resolved.isOpen ? false : secret,
         acceptedSecrets,
-        encryption,
+        ...(hasEncryption && { encryption }),
         openStatus: resolved.openStatus,
       },
       ...(hash !== undefined && { hash }),

@@ -11,6 +11,7 @@ import type { ShutdownStage } from "../coordination/shutdown_work.ts";
 import type { Discovery } from "../../discovery/discovery.ts";
 import type { CallOptions } from "../../kit/calls.ts";
 import type { LogFields, Logger } from "../../kit/logger.ts";
+import type { Encryption } from "../../kit/secrets.ts";
 import type { ClientTlsOptions, TlsCredentials } from "../../transport/http2/options.ts";
 import type { DataProvider } from "../member/handoff/provider.ts";
 import type { MemberHooks } from "../member/hook_calls.ts";
@@ -76,6 +77,7 @@ export interface JoinSettings extends CallOptions {
   readonly seeds?: readonly string[];
   readonly closeOnSignals?: boolean;
   readonly coordination?: Coordination;
+  readonly encryption?: Encryption;
   readonly logger?: Logger | false;
 }
 

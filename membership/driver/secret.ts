@@ -6,7 +6,6 @@
  */
 import { decrypt, encrypt } from "../../gossip/swim/wire/transforms/encryption.ts";
 import { cryptoRandom } from "../../kit/random.ts";
-import { warnIfShort } from "../../kit/secrets.ts";
 import { secured } from "../../transport/rpc/secret.ts";
 import { deriveKey } from "../../transport/secure/keys.ts";
 import { routeGuardOf } from "../../transport/secure/route_guard.ts";
@@ -48,14 +47,18 @@ export function gossipTransport(
   };
 }
 
-/** Warns about a short secret, or about routes that admit anyone. */
-export function warnAboutSecret(
-  { transport, secret, gossip }: ResolvedNodeOptions,
+/**
+ * Closes the node's routes to the callers that it cannot authenticate. A keyring counts as a secret.
+ *
+ * @throws {TypeError} When it advertises beyond loopback without protection.
+ */
+export function guardRoutes(
+  options: ResolvedNodeOptions,
   advertiseAddr: string,
   warn: (message: string) => void,
 ): void {
-  if (secret !== undefined) warnIfShort(secret, warn);
-  else if (!gossip.authenticatesPeers) {
-    routeGuardOf(transport)?.warnIfOpen("gossip", advertiseAddr, warn);
-  }
+  if (options.gossip.authenticatesPeers) return;
+  const guard = routeGuardOf(options.transport);
+  guard?.assertProtected("start the node", advertiseAddr, options);
+  guard?.protect("gossip", options, warn);
 }

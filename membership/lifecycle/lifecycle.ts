@@ -7,7 +7,7 @@ import { StoppedError } from "../../kit/stopped_error.ts";
 import type { ResolvedNodeOptions } from "../options.ts";
 import { checkTags, type TagsInit } from "../../gossip/tags.ts";
 import { checkLocalWeight } from "../view/tag_sharding.ts";
-import { warnAboutSecret } from "../driver/secret.ts";
+import { guardRoutes } from "../driver/secret.ts";
 
 /** Resolves a host name in `advertiseAddr`, as the driver needs before it runs. @throws {Error} When that fails; nothing changed. */
 export function resolveAddress(
@@ -18,16 +18,16 @@ export function resolveAddress(
   return calls.run(action, options, (scope) => address.resolve(action, scope));
 }
 
-/** Begins to gossip. @throws {Error} When the transport cannot serve; nothing changed. */
+/** Begins to gossip. @throws {Error} When the node lacks a secret, or the transport cannot serve; nothing changed. */
 export function begin(
   { driver, reports, admission, isolation, localName, address: { value: advertiseAddr } }:
     NodeParts,
   options: ResolvedNodeOptions,
 ): void {
   const { clusterName, minClusterSize } = options;
+  guardRoutes(options, advertiseAddr, (message) => reports.security(message));
   driver.run();
   reports.log("info", "the node started", { advertiseAddr, clusterName });
-  warnAboutSecret(options, advertiseAddr, (message) => reports.security(message));
   // Nodes without routes use in-memory networks, and a process may have several of those.
   if (options.transport.routes !== undefined) localName.enter();
   isolation.begin();

@@ -1,22 +1,17 @@
-import { warnIfShort } from "../../kit/secrets.ts";
 import { secured } from "../../transport/rpc/secret.ts";
 import { routeGuardOf } from "../../transport/secure/route_guard.ts";
 import type { Secrets } from "../../transport/secure/secret_options.ts";
 import type { Transport } from "../../transport/transport.ts";
 import type { Announcer } from "./announcer.ts";
 
-/** Returns the node's transport with its secret applied, and warns about a short or missing one. */
+/** Returns the node's transport with its secret applied, and its routes closed to callers that it cannot authenticate. */
 export function withSecret(
-  options: Secrets & { readonly transport: Transport; readonly address: string },
+  options: Secrets & { readonly transport: Transport },
   announcer: Pick<Announcer, "security" | "refusals">,
 ): Transport {
-  const { transport, address, secret, acceptedSecrets } = options;
-  const warn = (message: string) => announcer.security(message);
-  if (secret === undefined) {
-    routeGuardOf(transport)?.warnIfOpen("raft", address, warn);
-    return transport;
-  }
-  warnIfShort(secret, warn);
+  const { transport, secret, acceptedSecrets } = options;
+  routeGuardOf(transport)?.protect("raft", options, (message) => announcer.security(message));
+  if (secret === undefined) return transport;
   return secured(transport, {
     secret,
     acceptedSecrets,

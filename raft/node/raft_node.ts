@@ -31,6 +31,7 @@ import {
   type ResolvedRaftNodeOptions,
   resolveRaftNodeOptions,
 } from "./node_options.ts";
+import { routeGuardOf } from "../../transport/secure/route_guard.ts";
 import type { RaftNodeStats, RaftNodeStatus } from "./node_status.ts";
 
 /**
@@ -90,7 +91,7 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
    * Opens the stores, restores the state machine and starts the node. Any failure closes the stores
    * and the transport.
    *
-   * @throws {TypeError} When an option is unknown or has the wrong type.
+   * @throws {TypeError} When an option is unknown or has the wrong type, or `secret` is missing beyond loopback.
    * @throws {RangeError} When an option is out of range, or the state machine is ahead of the log.
    * @throws {AlreadyBootstrappedError} When storage has other initial voters. Nothing changed.
    * @throws {Error} When storage is corrupt, locked, or belongs to another node.
@@ -101,6 +102,7 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
     let resolved: ResolvedRaftNodeOptions<Result>;
     try {
       resolved = resolveRaftNodeOptions(options, nextTurn);
+      routeGuardOf(resolved.transport)?.assertProtected("open a node", resolved.address, resolved);
     } catch (error) {
       await closeResources(options);
       throw error;

@@ -67,7 +67,10 @@ function storeOperations(
 
 async function coordination() {
   const { etcd, postgres, raft } = await import("../../mod.ts");
-  const options = { ...setup.dir && { dir }, ...setup.lease && { leaseMs: Number(setup.lease) } };
+  const options = {
+    dir: setup.dir ? dir : false as const,
+    ...setup.lease && { leaseMs: Number(setup.lease) },
+  };
   if (setup.coordination === "raft") return raft(options);
   if (setup.coordination === "etcd") return etcd({ ...options, endpoints: [config.databaseUrl] });
   const { persist = false, thread } = setup;
@@ -182,6 +185,7 @@ async function startRaft(): Promise<Subject> {
     clusterName,
     address: addr,
     transport: http2(),
+    secret: false,
     forwardProposals: true,
     logger,
     log: new FileLogStore({ directory: dir, cluster: clusterName, nodeId: name }),
@@ -217,7 +221,7 @@ async function startRaft(): Promise<Subject> {
 async function startNode(): Promise<Subject> {
   const { Node, swim } = await import("../../mod.ts");
   const gossip = swim(setup.preset ? { preset: setup.preset as "lan" } : {});
-  const node = new Node({ name, advertiseAddr: addr, clusterName, gossip, logger });
+  const node = new Node({ name, advertiseAddr: addr, clusterName, gossip, logger, secret: false });
   await serve(node.routes());
   await node.start(seeds);
   await node.changeState("participant");

@@ -13,6 +13,7 @@ import { describe, it } from "node:test";
 import { exits } from "../../cli/_harness.ts";
 import { createClient } from "../../cluster/client/mod.ts";
 import { Keyring, swim } from "../../gossip/swim/mod.ts";
+import { SILENT } from "../../kit/logger.ts";
 import { Cluster, Node } from "../../mod.ts";
 import { defaultServer } from "../../transport/http1/_harness.ts";
 import { BASE_PATH, CONTENT_TYPE } from "../../transport/http2/protocol.ts";
@@ -25,6 +26,7 @@ import { openRaft } from "./_harness.ts";
 
 const needed = needs("net", "read", "env", "sys", "run");
 const LOCAL = "127.0.0.1:1";
+const REMOTE_HOST = "203.0.113.1", REMOTE = `${REMOTE_HOST}:1`;
 
 function post(path: string, body?: BodyInit, headers: object = {}): Request {
   const init = {
@@ -58,24 +60,49 @@ const KINDS = {
 
 for (const [kind, start] of Object.entries(KINDS)) {
   describe(`a mounted ${kind}`, needed, () => {
-    it("warns once without a secret, when a proxy reaches its loopback address", async () => {
+    /** The status of each route that accepts packets or a stream. */
+    async function statuses(member, hostname?: string, headers: object = {}): Promise<number[]> {
+      const env = hostname && { remoteAddr: { hostname, port: 9 } };
+      const found = new Set<number>();
+      for (const path of ["message", "stream", "h1/message", "h1/open"]) {
+        const response = await member.routes().fetch(post(path, "", headers), env);
+        await response.body?.cancel();
+        found.add(response.status);
+      }
+      return [...found];
+    }
+
+    it("admits only its own machine without a secret, and logs each cause once", async () => {
       const logger = secretWarnings();
       await using member = await start(LOCAL, { logger });
-      const open = async (headers: object) =>
-        (await member.routes().fetch(post("h1/open", "", headers))).body!.cancel();
-      await open({});
+      for (const host of ["127.0.0.1", "::1", "::ffff:127.0.0.1"]) {
+        assertEquals(await statuses(member, host), [200]);
+      }
       assertEquals(logger.lines, []);
-      for (const _ of [1, 2]) await open({ connection: "close" });
-      assertMatch(logger.lines.join("\n"), /^anyone who reaches.*'secret'$/);
+      assertEquals(await statuses(member, REMOTE_HOST), [403]);
+      assertEquals(await statuses(member, "127.0.0.1", { connection: "close" }), [403]);
+      assertEquals(await statuses(member, "127.0.0.1", { "x-real-ip": REMOTE_HOST }), [403, 421]);
+      assertEquals(await statuses(member), [403]);
+      assertMatch(logger.lines.join("\n"), /^.*another machine.*\n.*unknown address.*false$/);
     });
 
-    it("warns about a short secret", async () => {
+    it("admits anyone with secret: false, and lets anyone prove a long secret", async () => {
+      for (const secret of [false, OLD]) {
+        await using member = await start(LOCAL, { logger: SILENT, secret });
+        assertEquals(await statuses(member, REMOTE_HOST), [200]);
+        assertEquals(await statuses(member), [200]);
+      }
+    });
+
+    it("lets no other machine guess a short secret", async () => {
       const logger = secretWarnings();
-      await using _ = await start(LOCAL, { logger, secret: "fifteen letters" });
-      assertMatch(logger.lines.join("\n"), /^.*openssl rand.*$/);
+      await using member = await start(LOCAL, { logger, secret: "fifteen letters" });
+      assertEquals(await statuses(member, "127.0.0.1"), [200]);
+      assertEquals(await statuses(member, REMOTE_HOST), [403]);
+      assertMatch(logger.lines.join("\n"), /^.*at least 16 characters$/);
     });
 
-    it("warns in an ordinary HTTPS server, but not behind mutual TLS", async () => {
+    it("refuses callers of an ordinary HTTPS server, but not of one with mutual TLS", async () => {
       const logger = secretWarnings(), tls = credentials();
       const member = await start(LOCAL, { logger, tls });
       const { fetch } = member.routes();
@@ -87,26 +114,51 @@ for (const [kind, start] of Object.entries(KINDS)) {
           (await peer.dial(mutual.addr, { longLived })).abort();
         }
         assertEquals(logger.lines, []);
-        (await peer.dial(ordinary.addr, { longLived: true })).abort();
-        assertMatch(logger.lines.join("\n"), /^.*cannot verify.*requestClientCert'$/);
+        await assertRejects(() => peer.dial(ordinary.addr, { longLived: true }), Error, "403");
+        assertMatch(logger.lines.join("\n"), /^.*not verified.*requestClientCert'.*$/);
       } finally {
         await member[Symbol.asyncDispose]();
         await ordinary.shutdown();
       }
     });
+
+    it("does not start beyond loopback without a long secret or mutual TLS", async () => {
+      const { ca, cert, key } = credentials();
+      for (
+        const [options, remedy] of [
+          [{}, "secret: false"],
+          [{ secret: "fifteen letters" }, "at least 16 characters"],
+          [{ tls: { ca } }, "secret: false"],
+          [{ tls: { cert, key } }, "secret: false"],
+          [{ tls: { ca, cert, key, rejectUnauthorized: false } }, "secret: false"],
+        ]
+      ) {
+        await assertRejects(() => start(REMOTE, { logger: SILENT, ...options }), TypeError, remedy);
+      }
+    });
   });
 }
 
-describe("warnings at the start", needed, () => {
-  it("name an address beyond loopback, unless there is a secret or a keyring", async () => {
-    const gossip = swim({ keyring: new Keyring([new Uint8Array(16)]) });
-    for (const [options, count] of [[{}, 1], [{ secret: OLD }, 0], [{ gossip }, 0]] as const) {
+describe("a Node beyond loopback", needed, () => {
+  it("starts with a long secret, a keyring, mutual TLS or secret: false", async () => {
+    for (
+      const options of [
+        { secret: "sixteen letters!" },
+        { secret: "old", acceptedSecrets: [NEW] },
+        { gossip: swim({ keyring: new Keyring([new Uint8Array(16)]) }) },
+        { tls: credentials() },
+        { tls: { certificates: credentials } },
+        { secret: false },
+      ]
+    ) {
       const logger = secretWarnings();
-      await using _ = await KINDS.Node("192.0.2.1:1", { logger, ...options });
-      assertEquals(logger.lines.length, count);
+      await using _ = await KINDS.Node(REMOTE, { logger, ...options });
+      assertEquals(logger.lines, []);
     }
   });
+});
 
+describe("warnings at the start", needed, () => {
   it("name a 'ca' for which listen() never asks", async () => {
     const main = new URL("./testdata/listen_main.ts", import.meta.url);
     const { err } = await new Program([...thisRuntime(), main], {
@@ -180,8 +232,18 @@ describe("a Cluster with a secret", needed, () => {
     assertStringIncludes((await exits(0, ["get", "s", "k"], { cwd: tmpdir(), env })).out, "worked");
   });
 
-  it("shows unencrypted connections in a metric and on the dashboard", async () => {
+  it("encrypts by default, also for a client that asks not to", async () => {
     await using cluster = await Cluster.join(options);
+    const endpoints = [cluster.self.addr];
+    await using _ = await createClient({ endpoints, secret: NEW, encryption: "off" });
+    assertMatch(
+      await (await cluster.metricsRoutes().request("/metrics")).text(),
+      /^clusterkit_unencrypted_connections\S* 0$/m,
+    );
+  });
+
+  it("shows unencrypted connections in a metric and on the dashboard", async () => {
+    await using cluster = await Cluster.join({ ...options, encryption: "preferred" });
     const endpoints = [cluster.self.addr];
     await using _encrypted = await createClient({ endpoints, secret: NEW });
     await using _plain = await createClient({ endpoints, secret: NEW, encryption: "off" });

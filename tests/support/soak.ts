@@ -132,12 +132,15 @@ export class Soak implements AsyncDisposable {
     ];
     const one: Member = startRemote(command, new URL("./store_member_main.ts", import.meta.url));
     this.#processes.set(port, one);
-    const disk = directory === undefined ? {} : { dir: `${directory}/${port}` };
+    const choices = {
+      dir: directory !== undefined && `${directory}/${port}`,
+      secret: false as const,
+    };
     const seeds = this.#seeds;
     const hosts = network === undefined
       ? {}
       : Object.fromEntries([port, ...seeds].map((each) => [each, network.hostOf(each)]));
-    await one.call("join", { port, seeds, hosts, partitions: 3 * members, leaseMs, ...disk });
+    await one.call("join", { port, seeds, hosts, partitions: 3 * members, leaseMs, ...choices });
     this.#serving.set(port, one);
   }
 

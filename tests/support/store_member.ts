@@ -20,7 +20,7 @@ export interface MemberStart extends RaftCoordinationOptions {
   readonly hosts?: Readonly<Record<number, string>>;
   readonly partitions?: number;
   readonly replicas?: number;
-  readonly secret?: string;
+  readonly secret?: string | false;
   readonly encryption?: Encryption;
   readonly maxDataBytes?: number;
   /** Whether it runs in a Hono app on the runtime's default server. @default {false} */

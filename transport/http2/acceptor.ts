@@ -112,6 +112,7 @@ export class Acceptor {
 
   #refusal(c: Context): number | undefined {
     if (this.#handlers === undefined) return 503;
+    if (!this.#guard.admits(c.req.raw, c.env)) return 403;
     const version = this.#options.httpVersion ?? httpVersionMajor;
     if (version(c.req.raw, c.env) !== 2) return 505;
     if (c.req.header("content-type") !== CONTENT_TYPE) return 400;
@@ -121,6 +122,7 @@ export class Acceptor {
   #http1Refusal(c: Context): number | undefined {
     if (isFromOutside(c.req.raw)) return 421;
     if (this.#handlers === undefined) return 503;
+    if (!this.#guard.admits(c.req.raw, c.env)) return 403;
     const type = c.req.header("content-type");
     return type === CONTENT_TYPE || type === BODY_TYPE ? undefined : 400;
   }
@@ -131,8 +133,7 @@ export class Acceptor {
     return 503;
   }
 
-  #admit(c: Context): void {
-    this.#guard.inspect(c.req.raw, c.env);
+  #trackReset(c: Context): void {
     peerStreamResets.get(c.req.raw)?.add(this.#reset);
   }
 
@@ -173,7 +174,7 @@ export class Acceptor {
   #openHttp1(c: Context): Response {
     const status = this.#http1Refusal(c) ?? this.#limitRefusal();
     if (status !== undefined) return this.#refuse(status);
-    this.#admit(c);
+    this.#trackReset(c);
     const accepted = new Accepted(c, this.#counters, () => {
       this.#http1.delete(accepted.id);
       this.#conns.delete(accepted.conn);
@@ -188,7 +189,7 @@ export class Acceptor {
   #stream(c: Context): Response | Promise<Response> {
     const status = this.#refusal(c) ?? this.#limitRefusal();
     if (status !== undefined) return this.#refuse(status);
-    this.#admit(c);
+    this.#trackReset(c);
     const closed = Promise.withResolvers<void>();
     const onClosed = () => {
       this.#conns.delete(body);

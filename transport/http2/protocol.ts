@@ -58,8 +58,9 @@ export function hintOf(status: number): string {
     case 308:
       return ": middleware redirects the request. Mount routes() before it";
     case 401:
-    case 403:
       return ": middleware requires credentials. Mount routes() before the login";
+    case 403:
+      return ": the node there cannot authenticate this caller, or middleware requires credentials. Give all nodes one 'secret', and mount routes() before the login";
     case 404:
       return `: no node's routes are mounted there. Mount routes() at "/" of an app without a basePath`;
     case 421:

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { generatedSecretHint } from "../../kit/files/private_directory.ts";
 import type { Encryption } from "../../kit/secrets.ts";
 import {
   ACCEPTED,
@@ -30,7 +31,7 @@ import { SealedConn } from "../secure/sealed_conn.ts";
 import { type Conn, type DialOptions, type Transport, UnreachableError } from "../transport.ts";
 
 const REASONS: ReadonlyMap<number, string> = new Map([
-  [NEEDS_SECRET, "needs the cluster's secret: give it as 'secret' or CLUSTER_SECRET"],
+  [NEEDS_SECRET, "needs the cluster's secret: give it as 'secret' or CK_SECRET"],
   [UNEXPECTED_SECRET, "belongs to a cluster without a secret"],
   [WRONG_SECRET, "has another secret"],
   [OLD_HANDSHAKE, "runs a release before 0.4.0: upgrade @ck/cluster on it to 0.9.0 first"],
@@ -58,7 +59,7 @@ export interface SecuredOptions {
   readonly secret: string | undefined;
   /** Other secrets that a peer may prove. */
   readonly acceptedSecrets?: readonly string[];
-  /** @default {"preferred"} */
+  /** @default {"required"} */
   readonly encryption?: Encryption | undefined;
   /** @default {"cluster"} */
   readonly protocol?: keyof typeof PROTOCOLS;
@@ -92,7 +93,7 @@ export function secured(transport: Transport, options: SecuredOptions): SecuredT
   const settings: Settings = {
     opening,
     keys: secrets.map((one) => deriveKey(one, protocol)),
-    encryption: options.encryption ?? "preferred",
+    encryption: options.encryption ?? "required",
     hasTls: guard?.hasVerifiedTls ?? false,
     isClient: options.isClient ?? false,
   };
@@ -149,7 +150,7 @@ export function secured(transport: Transport, options: SecuredOptions): SecuredT
         (protocol === "cluster" ? "is not a cluster member" : "has no secret");
       throw new (outcome.status === OLD_HANDSHAKE ? OldHandshakeError : SecretError)(
         to,
-        `${to} ${reason}`,
+        `${to} ${reason}${generatedSecretHint(to)}`,
       );
     } catch (cause) {
       conn.abort(cause);

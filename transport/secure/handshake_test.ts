@@ -59,11 +59,13 @@ function pair(dialler: End = {}, acceptor: End = {}) {
 
 describe("the Noise handshake", () => {
   const off = { encryption: "off" } as const, required = { encryption: "required" } as const;
+  const preferred = { encryption: "preferred" } as const;
   const choices: readonly (readonly [End, End, "noise" | "tls" | "nothing"])[] = [
     [{}, {}, "noise"],
-    [{}, required, "noise"],
+    [preferred, preferred, "noise"],
     [off, required, "noise"],
-    [off, {}, "nothing"],
+    [off, {}, "noise"],
+    [off, preferred, "nothing"],
     [off, off, "nothing"],
     [{ tls: {} }, { tls: {}, ...required }, "tls"],
     [{ tls: {} }, {}, "noise"],

@@ -5,8 +5,11 @@
  */
 import type { TLSSocket } from "node:tls";
 import { isLoopbackAddr } from "../../kit/pure/ip.ts";
+import { areShort, MIN_SECRET_CHARS } from "../../kit/secrets.ts";
 import { isNodeEnv, remoteAddrOf } from "../http2/http_version.ts";
+import type { ClientTlsOptions } from "../http2/options.ts";
 import type { Transport } from "../transport.ts";
+import { secretRemedy, type Secrets } from "./secret_options.ts";
 
 /** The key of a transport's {@link RouteGuard}. */
 export const ROUTE_GUARD: unique symbol = Symbol("routeGuard");
@@ -17,10 +20,26 @@ export const verifiedRequests: WeakSet<Request> = new WeakSet();
 /** Browsers and reverse proxies add these. Members reach each other directly, and the public must not. */
 const OUTSIDE_HEADERS = ["origin", "forwarded", "x-forwarded-for", "x-real-ip"];
 
-const OPEN =
-  "anyone who reaches the server that mounts routes() can join, as there is no secret: give all members one 'secret'";
-const UNVERIFIED =
-  "this member cannot verify the certificates of its callers, so anyone who reaches its server may be able to join: give all members one 'secret', or serve routes() by listen() with 'tls.requestClientCert'";
+const GIVE_SECRET = "give all members one 'secret'";
+const OR_OPEN = "To admit anyone, set secret: false";
+/** The log message for each kind of caller that is refused. */
+const REFUSALS = {
+  unverified:
+    `refused a caller whose certificate its server has not verified: ${GIVE_SECRET}, or serve routes() by listen() with 'tls.requestClientCert'. ${OR_OPEN}`,
+  unknown:
+    `refused a caller of unknown address, as there is no secret: pass your server's second argument on to routes().fetch, or ${GIVE_SECRET}. ${OR_OPEN}`,
+  remote:
+    `refused a caller from another machine or through a proxy, as there is no secret: ${GIVE_SECRET}. ${OR_OPEN}`,
+  guessable:
+    `refused a caller from another machine, as the secret is short: ${GIVE_SECRET} of at least ${MIN_SECRET_CHARS} characters`,
+};
+
+/** A member whose callers the guard must check. */
+interface Protected {
+  readonly hasSecret: boolean;
+  readonly warn: (message: string) => void;
+  readonly warned: Set<string>;
+}
 
 /** Returns `undefined` for a transport that is not served over HTTP. */
 export function routeGuardOf(transport: Transport): RouteGuard | undefined {
@@ -37,36 +56,65 @@ export function isFromOutside({ headers }: Request): boolean {
   return OUTSIDE_HEADERS.some((name) => headers.has(name));
 }
 
-/** Tells the routes whether callers are trusted, and warns members that trust anyone. */
+/** Decides who may use the routes of a transport. One that carries no member admits anyone. */
 export class RouteGuard {
   /** Whether callers must prove a secret, so that the routes should buffer little for them. */
   hasSecret: boolean = false;
   /** Whether the transport dials with TLS and verifies the server. */
   readonly hasVerifiedTls: boolean;
-  readonly #hasTls: boolean;
+  readonly #tls: ClientTlsOptions | undefined;
   /** By protocol, as a shared transport has two members. */
-  readonly #unwarned = new Map<string, (message: string) => void>();
+  readonly #protected = new Map<string, Protected>();
 
-  constructor(tls: { readonly rejectUnauthorized?: boolean } | undefined) {
-    this.#hasTls = tls !== undefined;
+  constructor(tls: ClientTlsOptions | undefined) {
+    this.#tls = tls;
     this.hasVerifiedTls = tls !== undefined && tls.rejectUnauthorized !== false;
   }
 
-  /**
-   * Warns a member without a secret once. On loopback or with TLS that waits for a request that
-   * shows the risk, since the server's settings are not visible from here.
-   */
-  warnIfOpen(protocol: string, advertiseAddr: string, warn: (message: string) => void): void {
-    if (this.#hasTls || isLoopbackAddr(advertiseAddr)) this.#unwarned.set(protocol, warn);
-    else warn(OPEN);
+  /** @throws {TypeError} When a node would advertise beyond loopback without protection. */
+  assertProtected(action: string, advertiseAddr: string, secrets: Secrets): void {
+    const remedy = isLoopbackAddr(advertiseAddr) ? undefined : secretRemedy(secrets, this.#tls);
+    if (remedy === undefined) return;
+    throw new TypeError(
+      `Cannot ${action} as it advertises ${advertiseAddr}, where other machines can reach it. ${remedy}`,
+    );
   }
 
-  /** Called for each request that opens a stream. */
-  inspect(request: Request, env: unknown): void {
-    if (this.#unwarned.size === 0) return;
-    if (this.#hasTls ? hasVerifiedClient(request, env) : isLocalRequest(request, env)) return;
-    for (const warn of this.#unwarned.values()) warn(this.#hasTls ? UNVERIFIED : OPEN);
-    this.#unwarned.clear();
+  /**
+   * Has the callers of a member checked, unless it has a long secret or admits anyone. The settings
+   * of its server are not visible from here, so only a request shows who can reach it.
+   *
+   * @param warn Called once for each kind of caller that is refused.
+   */
+  protect(protocol: string, secrets: Secrets, warn: (message: string) => void): void {
+    const { secret, acceptedSecrets, isOpen } = secrets;
+    const hasSecret = secret !== undefined;
+    if (hasSecret ? areShort([secret, ...acceptedSecrets]) : !isOpen) {
+      this.#protected.set(protocol, { hasSecret, warn, warned: new Set() });
+    } else this.#protected.delete(protocol);
+  }
+
+  /** Whether a request may deliver packets or open a stream. */
+  admits(request: Request, env: unknown): boolean {
+    for (const { hasSecret, warn, warned } of this.#protected.values()) {
+      const refusal = this.#refusalOf(request, env, hasSecret);
+      if (refusal === undefined) continue;
+      if (!warned.has(refusal)) warn(refusal);
+      warned.add(refusal);
+      return false;
+    }
+    return true;
+  }
+
+  #refusalOf(request: Request, env: unknown, hasSecret: boolean): string | undefined {
+    if (this.#tls !== undefined) {
+      if (hasVerifiedClient(request, env)) return undefined;
+      if (!hasSecret) return REFUSALS.unverified;
+    }
+    const from = remoteAddrOf(request, env);
+    if (from === "unknown") return hasSecret ? undefined : REFUSALS.unknown;
+    if (hasSecret) return isLoopbackAddr(from) ? undefined : REFUSALS.guessable;
+    return isLocalRequest(request, env) ? undefined : REFUSALS.remote;
   }
 }
 

@@ -1,9 +1,16 @@
 /**
- * The secret of a `Node` or a `RaftNode`.
+ * The secret of a `Node` or a `RaftNode`, and the protection that every member needs beyond loopback.
  *
  * @module
  */
-import { checkAcceptedSecrets, checkSecret } from "../../kit/secrets.ts";
+import {
+  areShort,
+  checkAcceptedSecrets,
+  checkSecret,
+  MIN_SECRET_CHARS,
+} from "../../kit/secrets.ts";
+import type { ClientTlsOptions } from "../http2/options.ts";
+import { currentCredentials } from "../tls/current_credentials.ts";
 
 /** The options that authenticate and encrypt a node's traffic. */
 export interface SecretOptions {
@@ -36,4 +43,33 @@ export function checkSecretOptions(action: string, options: SecretOptions): Secr
     isOpen: options.secret === false,
     acceptedSecrets: checkAcceptedSecrets(action, options.acceptedSecrets, secret),
   };
+}
+
+/**
+ * The setting that a member lacks before other machines may reach it; `undefined` if it lacks none.
+ *
+ * @param variable The variable that can replace the option.
+ */
+export function secretRemedy(
+  { secret, isOpen, acceptedSecrets }: Secrets,
+  tls: ClientTlsOptions | undefined,
+  variable?: string,
+): string | undefined {
+  const option = variable === undefined ? "'secret'" : `'secret' or ${variable}`;
+  const give =
+    `one of at least ${MIN_SECRET_CHARS} characters as ${option}, such as the output of 'openssl rand -base64 32'`;
+  if (secret !== undefined) {
+    if (!areShort([secret, ...acceptedSecrets])) return undefined;
+    return `Its secret is short enough to be guessed: give ${give}. To rotate it in a running cluster, first list the new one in 'acceptedSecrets'`;
+  }
+  if (isOpen || isMutual(tls)) return undefined;
+  const open = variable === undefined ? "secret: false" : `secret: false or ${variable}=false`;
+  return `It needs a secret: give all members ${give}, or mutual 'tls' with 'ca', 'cert' and 'key'. To let anyone who reaches the port join, set ${open}`;
+}
+
+/** Without a `ca`, any certificate of a public authority would be admitted. */
+function isMutual(tls: ClientTlsOptions | undefined): boolean {
+  if (tls === undefined || tls.rejectUnauthorized === false) return false;
+  const { ca, cert } = currentCredentials(tls) ?? {};
+  return ca !== undefined && cert !== undefined;
 }

@@ -74,7 +74,7 @@ async function assertFails(call: Promise<unknown>, reason: string, outcome: stri
 describe("a client with the secret", needs("net", "env", "sys"), () => {
   let a, b, client;
   before(async () => {
-    a = await join({ name: "a" });
+    a = await join({ name: "a", encryption: "preferred" }); // so that a test can read its traffic
     b = await join({ name: "b", seeds: [a.self.addr] });
     for (const member of [a, b]) {
       objects(member, "counter", ({ storage }) => ({

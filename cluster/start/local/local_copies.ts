@@ -118,7 +118,7 @@ export class LocalCopies {
   }
 
   /** Announces this member. It must hold the port until {@link close} has resolved. */
-  async register(host: string, port: number, secretKind: SecretKind = "none"): Promise<void> {
+  async register(host: string, port: number, secretKind: SecretKind): Promise<void> {
     this.#host = host;
     this.#secretKind = secretKind;
     const { directory, id, project, entryFile } = this.#program;

@@ -6,6 +6,7 @@ import {
   existsSync,
   mkdirSync,
   readdirSync,
+  readFileSync,
   rmSync,
   statSync,
   symlinkSync,
@@ -15,7 +16,7 @@ import { connect } from "node:net";
 import { once } from "node:events";
 import process from "node:process";
 import { describe, it } from "node:test";
-import { startCommand } from "../../../cli/_harness.ts";
+import { exits, startCommand } from "../../../cli/_harness.ts";
 import { listen } from "../../../transport/server/listen.ts";
 import { needs } from "../../../tests/_needs.ts";
 import { eventually, formed, Machine, mainFile, report, serversOf } from "./_harness.ts";
@@ -82,7 +83,7 @@ describe("copies of a program", ALL, () => {
       assertEquals(warnings, [undefined, "server_main", undefined]);
 
       rmSync(folder, { recursive: true }); // as a cleaner of temporary files does
-      await eventually(() => existsSync(folder) && readdirSync(folder).length === 8);
+      await eventually(() => existsSync(folder) && readdirSync(folder).length === 11);
       const d = await machine.start(
         {},
         "Deno" in globalThis ? undefined : `${machine.tmp}/link.ts`,
@@ -142,6 +143,37 @@ describe("copies of a program", ALL, () => {
     await formed(...two);
     assertEquals(await kill(two[0], "SIGTERM"), 0);
     assert(!two[0].process.out.includes("still runs"));
+  });
+
+  it("share a generated secret, which the CLI finds and a script is told of", SLOW, async () => {
+    await using machine = new Machine();
+    const [a, b] = await Promise.all([machine.start(), machine.start({ THREAD: "1" })]);
+    await formed(a, b);
+    assertEquals([await count(a), await count(b)], ["1", "2"]);
+    const place = { cwd: machine.tmp, env: { TMPDIR: machine.tmp } };
+    const { out } = await exits(0, ["get", "visits", "all", "--url", b.addr], place);
+    assertEquals(out.trim(), "2");
+
+    const env = { CK_SEEDS: a.addr, CK_LISTEN: "127.0.0.1:0" };
+    const files = await Promise.all([mainFile("server"), mainFile("client")].map(async (file) => {
+      const { code, err } = await machine.spawn(env, file).ended;
+      assertEquals(code, 1);
+      return /needs the cluster's secret.* in (\S+\.secret)/.exec(err)[1];
+    }));
+    assertEquals(files[0], files[1]);
+    const CK_SECRET = readFileSync(files[0], "utf8");
+    const client = await machine.spawn({ ...env, CK_SECRET }, mainFile("client")).ended;
+    assertEquals(client.out, "2\n");
+    for (const { addr } of [a, b]) assertMatch(addr, /^127\.0\.0\.1:/);
+  });
+
+  it("have no secret with CK_SECRET=false, and nor do those that join them", SLOW, async () => {
+    await using machine = new Machine();
+    const a = await machine.start({ CK_SECRET: "false", CK_DIR: "false" });
+    const b = await machine.start();
+    await formed(a, b);
+    assertEquals((await report(b)).config.secret, false);
+    assertMatch(b.process.out, /this copy has no secret/);
   });
 
   it("do not meet in a directory that others can write to", SLOW, async () => {

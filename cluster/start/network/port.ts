@@ -4,7 +4,7 @@
  * @module
  */
 import { setTimeout as sleep } from "node:timers/promises";
-import { isLoopback, parseIp, splitHostPort } from "../../../kit/pure/ip.ts";
+import { isLoopbackAddr, splitHostPort } from "../../../kit/pure/ip.ts";
 import type { KeepAlive } from "../../../kit/keep_alive.ts";
 import { backendOf } from "../../coordination/coordination.ts";
 import { DirectStreams } from "../../../transport/direct/direct_streams.ts";
@@ -16,8 +16,10 @@ import {
   type ServerTlsOptions,
 } from "../../../transport/server/listen.ts";
 import type { ResolvedOptions } from "../../member/resolved_options.ts";
+import { assertChoicesMade } from "../options/required_choices.ts";
 import { isClusterWorker } from "../process/cluster_worker.ts";
 import { listenHost } from "./listen_host.ts";
+import { memberAddress } from "./member_address.ts";
 
 /** Options of {@link openPort}. */
 export interface PortOptions {
@@ -30,6 +32,8 @@ export interface PortOptions {
   readonly remedy: string;
   readonly advertiseAddr: string | undefined;
   readonly seeds: readonly string[];
+  /** Whether the member is a copy without configuration. */
+  readonly isUnconfigured: boolean;
   readonly keepAlive: KeepAlive;
   readonly signal: AbortSignal | undefined;
 }
@@ -53,7 +57,7 @@ const SIGNAL_DELAY_MS = 35_000;
 /**
  * Opens the listener.
  *
- * @throws {TypeError} When `listen` is no address.
+ * @throws {TypeError} When `listen` is no address, or as {@link assertChoicesMade}.
  * @throws {Error} When the address cannot be bound.
  */
 export async function openPort(options: PortOptions): Promise<Port> {
@@ -67,7 +71,6 @@ export async function openPort(options: PortOptions): Promise<Port> {
     );
   }
   const servers = backendOf(coordination)!.servers ?? [];
-  // Anyone who reaches the port can join, so bind to loopback unless remote peers are expected.
   const isOpen = [...seeds, advertiseAddr ?? ""].some(isRemote) || discovery !== undefined ||
     secret !== undefined || servers.length > 0;
   const hostname = host !== "" ? host : await listenHost({
@@ -77,6 +80,7 @@ export async function openPort(options: PortOptions): Promise<Port> {
     onFallback: discovery === undefined ? (warning) => logger.warn(warning) : undefined,
     signal,
   });
+  await assertMayOpen(hostname, options);
   const direct = new DirectStreams(tls, keepAlive);
   const handler = Promise.withResolvers<ListenOptions["fetch"]>();
   const fetch: ListenOptions["fetch"] = async (request, env) =>
@@ -89,12 +93,6 @@ export async function openPort(options: PortOptions): Promise<Port> {
   const server = candidates === undefined
     ? await bindFixed(bind, Number(port), options)
     : await bindFirstFree(bind, candidates);
-  const ip = parseIp(splitHostPort(hostname)!.host);
-  if (secret === undefined && tls === undefined && !(ip !== undefined && isLoopback(ip))) {
-    logger.warn(
-      `anyone who reaches ${server.addr} can join, as there is neither a secret nor tls: give all members one 'secret'`,
-    );
-  }
   const isAny = hostname === "0.0.0.0" || hostname === "[::]" || hostname === "::";
   return {
     server,
@@ -102,6 +100,17 @@ export async function openPort(options: PortOptions): Promise<Port> {
     serve: handler.resolve,
     advertiseAddr: advertiseAddr ?? (isAny ? `:${server.port}` : server.addr),
   };
+}
+
+async function assertMayOpen(hostname: string, options: PortOptions): Promise<void> {
+  const { member, advertiseAddr, seeds, isUnconfigured, signal } = options;
+  if (!isLoopbackAddr(hostname)) {
+    return assertChoicesMade(member, `listens on ${hostname}`, isUnconfigured);
+  }
+  if (!advertiseAddr) return;
+  const peers = [...seeds, ...backendOf(member.coordination)!.servers ?? []];
+  const addr = await memberAddress({ advertiseAddr, peers, onFallback() {}, signal });
+  if (!isLoopbackAddr(addr)) assertChoicesMade(member, `advertises ${addr}`);
 }
 
 /** Hyper-V and WSL reserve blocks of ports, for which Windows reports `EACCES`. */
@@ -165,8 +174,5 @@ function serverTls({ ca, cert, key, certificates }: ClientTlsOptions): ServerTls
 
 /** Whether an address names a host that is not the loopback. */
 function isRemote(addr: string): boolean {
-  const host = splitHostPort(addr)?.host;
-  if (!host || host === "localhost") return false;
-  const ip = parseIp(host);
-  return ip === undefined || !isLoopback(ip);
+  return Boolean(splitHostPort(addr)?.host) && !isLoopbackAddr(addr);
 }

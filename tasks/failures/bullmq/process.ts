@@ -35,7 +35,7 @@ const options = {
   partitions: 6,
   logger: { debug() {}, info: log, warn: log, error: log },
   coordination: connectionString === undefined
-    ? raft(directory === undefined ? {} : { dir: `${directory}/${role}` })
+    ? raft({ dir: directory !== undefined && `${directory}/${role}` })
     : postgres({ connectionString, persist: true }),
 };
 const ownSeeds = connectionString === undefined ? seeds : [];
