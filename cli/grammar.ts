@@ -157,7 +157,7 @@ const DEFINITIONS = {
   },
   token: {
     help: "print the read-only token for the dashboard, the status and the metrics",
-    options: ["secret-file", "dir", "json"],
+    options: ["secret-file", "url", "dir", "json"],
   },
   completion: {
     help: "print the completion script for bash, zsh or fish",

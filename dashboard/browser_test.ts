@@ -18,6 +18,7 @@ import { needsBrowser, openBrowser } from "../tests/_harness_browser.ts";
 import { freePorts } from "../tests/_free_ports.ts";
 import { MemberProcess } from "../tests/_harness_members.ts";
 import { eventually } from "../tests/support/program.ts";
+import { readOnlyToken } from "../transport/secure/keys.ts";
 import { listen } from "../transport/server/listen.ts";
 
 const SLOW = { timeout: 120_000 };
@@ -186,6 +187,24 @@ describe("the page in a browser", needsBrowser(), () => {
       await page.keyboard.press("Escape");
       await page.locator("#tasks li").waitFor({ state: "detached" });
     }, ["failed-tasks", "retry-task", "retry-task"].map((path) => `${url}/${path}`));
+  });
+
+  it("updates behind the read-only token, and still acts with the secret", SLOW, async () => {
+    const secret = crypto.randomUUID();
+    await using cluster = await Cluster.join({ listen: "127.0.0.1:0", secret, logger: false });
+    const tasks = queue(cluster, "mail");
+    await tasks.add(1);
+    const app = new Hono().route("/cluster", cluster.api({ token: true }));
+    await using server = await listen({ fetch: app.fetch });
+    const url = `http://${server.addr}/cluster`;
+    const httpCredentials = { username: "", password: readOnlyToken(secret) };
+    await visit(url, { httpCredentials }, async (page) => {
+      await page.getByRole("button", { name: "Pause mail" }).click();
+      await page.getByLabel("Cluster secret").fill(secret);
+      await page.getByLabel("Cluster secret").press("Enter");
+      await page.getByRole("button", { name: "Resume mail" }).waitFor();
+      assert(await tasks.isPaused());
+    }, [`${url}/pause-queue`]);
   });
 
   it("does not ask for the secret outside a secure context", SLOW, async () => {
