@@ -1,5 +1,5 @@
 // @ts-nocheck: test code
-import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
+import { assert, assertEquals, assertMatch, assertRejects, assertThrows } from "@std/assert";
 import { after, describe, it } from "node:test";
 import {
   needsEtcd,
@@ -151,8 +151,8 @@ function whoeverDecides(it: It): void {
     await ground.after(5_000, () => assertEquals(events, ["down a", "up a"]));
   });
 
-  it("a member that stays down is evicted", async (cluster) => {
-    const { ground, members: [a] } = await cluster(["a", "b", "c"], {
+  it("a member that stays down is evicted, and is missed until it is removed", async (cluster) => {
+    const { ground, members: [a, b] } = await cluster(["a", "b", "c"], {
       ...SMALL,
       evictAfterMs: 2_000,
     });
@@ -160,7 +160,10 @@ function whoeverDecides(it: It): void {
     ground.crash("c");
     await ground.after(25_000, () => {
       assertEquals([namesOf(a.members), events], [["a", "b"], ["down c", "leave c"]]);
+      for (const { health } of [a, b]) assertMatch(health.reasons.join(), /^"c" was evicted/);
     });
+    await b.remove("c");
+    await ground.after(5_000, () => assertSettled([a, b]));
   });
 
   it("close() hands off all partitions immediately and is reported as a leave", async (cluster) => {
@@ -315,6 +318,13 @@ function whereMembersAgree(it: It): void {
     await ground.after(1_000, () => assertEquals(seen(), [6, 6, 6]));
     await members[2].setting("count").set(undefined);
     await ground.after(1_000, () => assertEquals(members.flatMap((one) => one.settings), []));
+  });
+
+  it("a lone member's replacement under another name is healthy", async (cluster) => {
+    const { ground, join } = await cluster(["a"], { ...SMALL, evictAfterMs: 2_000 });
+    ground.crash("a");
+    const b = await join("b");
+    await ground.after(25_000, () => assertSettled([b]));
   });
 
   it("rejects a duplicate name and the removal of a live member", async (cluster) => {

@@ -15,7 +15,7 @@ import { DiskStorage } from "../coordination/storage/disk_storage.ts";
 import { JsonRpc } from "../../transport/rpc/json/json_rpc.ts";
 import { secured } from "../../transport/rpc/secret.ts";
 import { SimProcess } from "../coordination/memory/process.ts";
-import { addrOf, ledBy, Machines } from "./_harness.ts";
+import { addrOf, assertSays, ledBy, Machines } from "./_harness.ts";
 
 /** A program on machine z that speaks to the controller. */
 function outsider(machines: Machines) {
@@ -182,6 +182,31 @@ describe("bad input", () => {
     const again = start();
     await machines.time.during(again.started);
     assertEquals(again.cluster.setting("kept").value, 1);
+  });
+
+  it("a member that cannot store what its vote needs names its disk", async () => {
+    const machines = new Machines({ disk: true, seeds: [addrOf("a")] });
+    const disk = new SimDisk(new Streams(1).named("disk"));
+    await machines.time.during(machines.start("a").started);
+    const options = { directory: "b", name: "b", clusterName: "default", files: filesOn(disk) };
+    disk.fault = ({ type, file }) =>
+      type === "write" && file.includes("members.json") ? "ENOSPC" : undefined;
+    machines.start("c");
+    const start = async () => {
+      const stores = new DiskStorage(options);
+      const identity = await stores.open(); // first, as locking the directory takes real time
+      stores.open = () => Promise.resolve(identity);
+      machines.start("b", { raft: { stores } });
+      await machines.advance(15_000);
+    };
+    await start();
+    await machines.time.during(machines.of("b").cluster.close());
+    machines.kill("b");
+    await start();
+    assertSays(machines.of("b"), /cannot vote, as its disk takes no writes.*ENOSPC/);
+    disk.fault = () => undefined;
+    await machines.advance(20_000);
+    machines.assertOneCluster("abc");
   });
 });
 
