@@ -128,9 +128,9 @@ const DEFINITIONS = {
     options: [...SECRET_OPTIONS],
   },
   remove: {
-    help: "give up a member that is down or evicted; asks if data would be lost",
+    help: "evict a member that is down, so that its replicas are replaced now",
     argument: "MEMBER",
-    options: ["yes", ...SECRET_OPTIONS],
+    options: [...SECRET_OPTIONS],
   },
   backup: {
     help: "save stores, settings, objects, jobs and queues; - is standard output",
@@ -195,7 +195,7 @@ export function helpOf(name = ""): readonly string[] {
     ),
     "",
     "Commands ask --url, else CLUSTER_URL, else the members of up, else 127.0.0.1:7946.",
-    "The secret is in --secret-file, else CK_SECRET, else CLUSTER_SECRET, else that of up.",
+    "The secret is in --secret-file, CK_SECRET, CLUSTER_SECRET, or that of local copies or up.",
     "The secret itself is sent only to loopback or over TLS. Reads send its read-only token.",
     "up reads CK_CLUSTER_NAME and CK_DIR.",
     "NO_COLOR or TERM=dumb disables colour, and FORCE_COLOR forces it.",

@@ -21,7 +21,7 @@ import type { CloseOptions } from "./member/shutdown/request_drain.ts";
 import type { ApiOptions, ReadAccessOptions } from "./http/limits.ts";
 import { assertConsensus, backendOf } from "./coordination/coordination.ts";
 import type { ClusterEventMap, Rebalance } from "./member/monitoring/event_map.ts";
-import { type ClusterHealth, criticalHealth } from "./member/monitoring/health.ts";
+import type { ClusterHealth } from "./member/monitoring/health.ts";
 import { assertJoinOptions, type JoinOptions, listenAndJoin } from "./join.ts";
 import type { Held } from "./coordination/leaderships.ts";
 import { type ClusterOptions, loggerOf, resolveOptions } from "./options.ts";
@@ -151,7 +151,8 @@ export class Cluster extends TypedEventTarget<ClusterEventMap> implements AsyncD
 
   /** The cluster's health as this member sees it. Plain data, for a probe or a status page. */
   get health(): ClusterHealth {
-    return this.#lifecycle.runtime?.health ?? criticalHealth("was not started yet");
+    return this.#lifecycle.runtime?.health ??
+      Object.freeze({ status: "critical", ready: false, reasons: ["was not started yet"] });
   }
 
   /**
@@ -351,7 +352,7 @@ export class Cluster extends TypedEventTarget<ClusterEventMap> implements AsyncD
    *
    * @param seeds `host:port` each; all members may share one list. Default: `CK_SEEDS` or `CLUSTER_SEEDS`, comma-separated. Without seeds it bootstraps a cluster.
    * @throws {ClusterError} When the cluster rejects the member: `nameTaken`, `otherSettings`.
-   * @throws {TypeError} When a seed is no address.
+   * @throws {TypeError} When a seed is no address, or beyond loopback `secret` or the place of the data is not chosen.
    * @throws {StoppedError} When the member is closed first.
    */
   start(seeds?: readonly string[], options: CallOptions = {}): Promise<void> {
@@ -416,19 +417,17 @@ export class Cluster extends TypedEventTarget<ClusterEventMap> implements AsyncD
   }
 
   /**
-   * Removes a permanently failed member, without waiting for `evictAfterMs`. After its eviction, this
-   * ends the `degraded` health. If a member of that name has started without its directory, it gives
-   * up the data in that directory, and the member stays. Giving up data needs `force: true`.
+   * Removes a permanently failed member, without waiting for `evictAfterMs`. If a member of that name
+   * has started without its directory, it gives up the data in that directory, and the member stays.
    *
-   * @throws {ClusterError} `alive`, `gone`, or `lastHolder` if no live member has some of its data.
+   * @throws {ClusterError} `alive`, `gone`
    */
-  async remove(
-    member: string,
-    { force, signal }: CallOptions & { readonly force?: boolean } = {},
-  ): Promise<void> {
+  async remove(member: string, { signal }: CallOptions = {}): Promise<void> {
     assertString("remove a member", "member", member);
-    const runtime = this.#lifecycle.running("remove a member");
-    await this.#lifecycle.waiting(remove(runtime, member, { force: force === true, signal }));
+    this.#assertConsensus("remove a member");
+    await this.#lifecycle.waiting(
+      remove(this.#lifecycle.running("remove a member"), member, signal),
+    );
   }
 
   /** Transfers a partition's leadership to an in-sync replica, after any pending handoff. @throws {ClusterError} `notReplica` */
