@@ -104,12 +104,13 @@ export class Cluster extends TypedEventTarget<ClusterEventMap> implements AsyncD
         return joinWithThread(Cluster, options);
       });
     }
-    return listenAndJoin(options, (own, { onClosed, direct, keepAlive, route }) => {
+    return listenAndJoin(options, (own, { onClosed, direct, keepAlive, route, backupFile }) => {
       const cluster = new Cluster(own);
       const lifecycle = cluster.#lifecycle as LocalLifecycle;
       lifecycle.onClosed = onClosed;
       lifecycle.direct = direct;
       lifecycle.route = route;
+      lifecycle.backupFile = backupFile;
       if (keepAlive !== undefined) lifecycle.keepAlive.add(keepAlive);
       return cluster;
     });

@@ -19,6 +19,7 @@ import { fail, seedsOf } from "./start/options/option_checks.ts";
 import { startStep } from "./start/start_step.ts";
 import type { ResolvedOptions } from "./member/resolved_options.ts";
 import { LocalCopies, type SecretKind } from "./start/local/local_copies.ts";
+import type { SavedData } from "./start/local/saved_data.ts";
 import type { Port } from "./start/network/port.ts";
 import type { Route } from "./start/network/rerouted.ts";
 import { isSandbox, SANDBOX_REMEDY } from "./start/local/sandbox.ts";
@@ -111,6 +112,7 @@ export interface JoinResources {
   readonly onClosed: () => Promise<void>;
   readonly direct?: DirectStreams;
   readonly route?: Route | undefined;
+  readonly backupFile?: SavedData | undefined;
   /** The port's server and sockets. */
   readonly keepAlive?: KeepAlive;
 }
@@ -152,9 +154,11 @@ export async function listenAndJoin(
   let removeListeners: (() => void) | undefined;
   let port: Port | undefined;
   let copies: LocalCopies | undefined;
+  let backupFile: SavedData | undefined;
   const onClosed = async () => {
     removeListeners?.();
     await copies?.close().catch(() => {}); // what stays behind counts as dead
+    await backupFile?.close().catch(() => {});
     await port?.server.close().finally(() => claim.release());
     claim.release();
   };
@@ -195,6 +199,14 @@ export async function listenAndJoin(
         keepAlive,
         signal,
       }));
+    if (isCopy) {
+      const { openSavedData } = await loadModule(
+        "cluster/start/local/saved_data",
+        () => import("./start/local/saved_data.ts"),
+      );
+      const open = () => openSavedData(copies ?? remedy, port!.server.port, member, signal);
+      backupFile = await startStep(logger, "waiting for copies that save their data", open);
+    }
     const generated = isCopy ? await generatedSecret(member, copies, signal) : undefined;
     const secretKind = generated ? "generated" : member.secret ? "given" : "none";
     const cluster = make({
@@ -207,7 +219,13 @@ export async function listenAndJoin(
           advertiseAddr: await register(copies, port, secretKind, logger, signal),
           discovery: copies.discovery(),
         }),
-    }, { onClosed, direct: port.direct, keepAlive, route: copies && routeOf(copies, member) });
+    }, {
+      onClosed,
+      direct: port.direct,
+      keepAlive,
+      backupFile,
+      route: copies && routeOf(copies, member),
+    });
     const app = new Hono();
     app.route("/", cluster.routes());
     if (isLoopbackAddr(port.server.addr)) app.use(trustLocalCallers);
@@ -266,7 +284,7 @@ async function register(
   if (other !== undefined) {
     logger.warn(
       `${other} runs in this directory as a separate cluster, since it is another entry file, so the two share no data or jobs. ` +
-        'To join them, give one listen: "127.0.0.1:7946", the other listen: "127.0.0.1:7947", and both seeds: ["127.0.0.1:7946", "127.0.0.1:7947"]. ' +
+        "To join them, set CK_DIR and CK_SECRET for one, and let the other use createClient(). " +
         "To keep them apart, give each its own 'clusterName'",
     );
   }

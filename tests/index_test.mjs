@@ -662,6 +662,7 @@ for (
     "cluster/start/local/hot_reload_test.ts",
     "cluster/start/local/namespaces_test.ts",
     "cluster/start/local/processes_test.ts",
+    "cluster/start/local/saved_data_test.ts",
     "cluster/start/options/environment_test.ts",
     "cluster/start/options/mistakes_test.ts",
     "cluster/store/database/heads_test.ts",

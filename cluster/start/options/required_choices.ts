@@ -25,6 +25,7 @@ export function assertChoicesMade(
   const remedies = [
     fault === undefined ? secret : `${secret} (${fault})`,
     isUnconfigured ? undefined : persistenceRemedy(member),
+    backendOf(member.coordination)!.missingChoice,
   ].filter((remedy) => remedy !== undefined);
   if (remedies.length === 0) return;
   throw new TypeError(

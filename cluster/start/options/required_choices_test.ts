@@ -32,7 +32,9 @@ function missing(options: () => object, variables: object = {}): readonly string
       assertChoicesMade(member, "listens on 0.0.0.0");
       return [];
     } catch ({ message }) {
-      return message.match(/CK_\w+=false|CK_SECRET is empty|guessed|persist: true/g);
+      return message.match(
+        /CK_\w+=false|CK_SECRET is empty|guessed|persist: true|sslmode=disable/g,
+      );
     }
   });
 }
@@ -51,6 +53,11 @@ describe("a member beyond loopback", NEEDS, () => {
     assertEquals(missing(() => ({ secret, coordination: postgres({ connectionString }) })), [
       "persist: true",
       "CK_DIR=false",
+    ]);
+    const remote = { connectionString: "postgres://db.test/shop", persist: true };
+    assertEquals(missing(() => ({ coordination: postgres(remote) })), [
+      "CK_SECRET=false",
+      "sslmode=disable",
     ]);
   });
 
