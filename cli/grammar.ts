@@ -128,9 +128,9 @@ const DEFINITIONS = {
     options: [...SECRET_OPTIONS],
   },
   remove: {
-    help: "evict a member that is down, so that its replicas are replaced now",
+    help: "give up a member that is down or evicted; asks if data would be lost",
     argument: "MEMBER",
-    options: [...SECRET_OPTIONS],
+    options: ["yes", ...SECRET_OPTIONS],
   },
   backup: {
     help: "save stores, settings, objects, jobs and queues; - is standard output",

@@ -21,7 +21,7 @@ import type { CloseOptions } from "./member/shutdown/request_drain.ts";
 import type { ApiOptions, ReadAccessOptions } from "./http/limits.ts";
 import { assertConsensus, backendOf } from "./coordination/coordination.ts";
 import type { ClusterEventMap, Rebalance } from "./member/monitoring/event_map.ts";
-import type { ClusterHealth } from "./member/monitoring/health.ts";
+import { type ClusterHealth, criticalHealth } from "./member/monitoring/health.ts";
 import { assertJoinOptions, type JoinOptions, listenAndJoin } from "./join.ts";
 import type { Held } from "./coordination/leaderships.ts";
 import { type ClusterOptions, loggerOf, resolveOptions } from "./options.ts";
@@ -152,8 +152,7 @@ export class Cluster extends TypedEventTarget<ClusterEventMap> implements AsyncD
 
   /** The cluster's health as this member sees it. Plain data, for a probe or a status page. */
   get health(): ClusterHealth {
-    return this.#lifecycle.runtime?.health ??
-      Object.freeze({ status: "critical", ready: false, reasons: ["was not started yet"] });
+    return this.#lifecycle.runtime?.health ?? criticalHealth("was not started yet");
   }
 
   /**
@@ -418,17 +417,19 @@ export class Cluster extends TypedEventTarget<ClusterEventMap> implements AsyncD
   }
 
   /**
-   * Removes a permanently failed member, without waiting for `evictAfterMs`. If a member of that name
-   * has started without its directory, it gives up the data in that directory, and the member stays.
+   * Removes a permanently failed member, without waiting for `evictAfterMs`. After its eviction, this
+   * ends the `degraded` health. If a member of that name has started without its directory, it gives
+   * up the data in that directory, and the member stays. Giving up data needs `force: true`.
    *
-   * @throws {ClusterError} `alive`, `gone`
+   * @throws {ClusterError} `alive`, `gone`, or `lastHolder` if no live member has some of its data.
    */
-  async remove(member: string, { signal }: CallOptions = {}): Promise<void> {
+  async remove(
+    member: string,
+    { force, signal }: CallOptions & { readonly force?: boolean } = {},
+  ): Promise<void> {
     assertString("remove a member", "member", member);
-    this.#assertConsensus("remove a member");
-    await this.#lifecycle.waiting(
-      remove(this.#lifecycle.running("remove a member"), member, signal),
-    );
+    const runtime = this.#lifecycle.running("remove a member");
+    await this.#lifecycle.waiting(remove(runtime, member, { force: force === true, signal }));
   }
 
   /** Transfers a partition's leadership to an in-sync replica, after any pending handoff. @throws {ClusterError} `notReplica` */
