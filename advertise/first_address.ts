@@ -7,7 +7,7 @@ import { isLinkLocal, isLoopback, parseIp } from "../kit/pure/ip.ts";
 import type { Ip } from "../kit/pure/ip.ts";
 import { NoAddressError } from "./no_address_error.ts";
 import type { PassedOver } from "./no_address_error.ts";
-import { type NetworkInterface, systemInterfaces } from "./system_interfaces.ts";
+import { deviceOf, type NetworkInterface, systemInterfaces } from "./system_interfaces.ts";
 
 /** Options of {@link firstAddress}. */
 export interface FirstAddressOptions {
@@ -31,9 +31,19 @@ export interface FirstAddressOptions {
   readonly family?: 4 | 6;
 }
 
+const RANKS = 4;
+
 /** Lower is better: IPv4, IPv6, link-local IPv4, link-local IPv6. */
 function rank(ip: Ip): number {
   return (isLinkLocal(ip) ? 2 : 0) + (ip.family === 4 ? 0 : 1);
+}
+
+function ipOf(address: string): Ip | undefined {
+  return parseIp(address.split("/")[0] ?? "");
+}
+
+function hasLoopbackAddress({ addresses }: NetworkInterface): boolean {
+  return addresses.map(ipOf).some((ip) => ip !== undefined && isLoopback(ip));
 }
 
 function bestOf(
@@ -45,7 +55,7 @@ function bestOf(
   for (const address of addresses) {
     const pass = (reason: string) =>
       passedOver.push({ source: `interface ${name}`, address, reason });
-    const ip = parseIp(address.split("/")[0] ?? "");
+    const ip = ipOf(address);
     if (ip === undefined) pass("not an IP address");
     else if (isLoopback(ip)) pass("loopback");
     else if (family !== undefined && ip.family !== family) pass(`not IPv${family}`);
@@ -60,7 +70,8 @@ function bestOf(
  * 1. an IPv4 address that is not link-local: the first one found ends the search;
  * 2. an IPv6 address that is not link-local;
  * 3. a link-local IPv4 address (`169.254.0.0/16`);
- * 4. a link-local IPv6 address (`fe80::/10`, without its zone).
+ * 4. a link-local IPv6 address (`fe80::/10`, without its zone);
+ * 5. unlike in ckit, only then an address on the loopback interface, such as a load balancer's shared one.
  *
  * Loopback addresses are never selected. As in ckit, a tie goes to the first address of one
  * interface, and under rules 2 to 4 to the last interface. No interface name is preferred: list
@@ -91,7 +102,8 @@ export function firstAddress(
   const { names = [], accepts = () => true, family } = options;
   const passedOver: PassedOver[] = [];
   const byName = new Map(interfaces.map((entry) => [entry.name, entry]));
-  let best: Ip | undefined;
+  const loopbackDevices = interfaces.filter(hasLoopbackAddress).map(({ name }) => deviceOf(name));
+  let best: { readonly text: string; readonly rank: number } | undefined;
   for (const name of names.length > 0 ? names : byName.keys()) {
     const entry = byName.get(name);
     const source = `interface ${name}`;
@@ -106,8 +118,9 @@ export function firstAddress(
     if (entry.addresses.length === 0) passedOver.push({ source, reason: "has no address" });
     const candidate = bestOf(entry, family, passedOver);
     if (candidate === undefined) continue;
-    if (rank(candidate) === 0) return candidate.text;
-    if (best === undefined || rank(candidate) <= rank(best)) best = candidate;
+    const own = rank(candidate) + (loopbackDevices.includes(deviceOf(name)) ? RANKS : 0);
+    if (own === 0) return candidate.text;
+    if (best === undefined || own <= best.rank) best = { text: candidate.text, rank: own };
   }
   if (best !== undefined) return best.text;
   if (byName.size === 0) passedOver.push({ source: "interfaces", reason: "there are none" });

@@ -16,6 +16,24 @@ describe("firstAddress()", () => {
   const chosen: readonly [string, Record<string, readonly string[]>, readonly string[], string][] =
     [
       ["IPv4 beats an earlier IPv6", { a: ["2001:db8::2/64"], b: ["10.1.1.1/24"] }, [], "10.1.1.1"],
+      [
+        "an address on lo ranks last",
+        { lo: ["127.0.0.1/8", "10.1.0.200/32"], a: ["fe80::1/64"] },
+        [],
+        "fe80::1",
+      ],
+      [
+        "so does one with a label",
+        { lo: ["::1"], "lo:0": ["10.1.0.200/32"], a: ["10.1.0.5/24"] },
+        [],
+        "10.1.0.5",
+      ],
+      [
+        "it serves if there is no other",
+        { lo: ["127.0.0.1/8", "10.1.0.200/32"] },
+        [],
+        "10.1.0.200",
+      ],
       ["the first IPv4 ends the search", { a: ["10.1.1.1/8"], b: ["10.2.2.2/8"] }, [], "10.1.1.1"],
       [
         "the last IPv6 interface wins a tie",
@@ -132,7 +150,10 @@ describe("firstAddress()", () => {
         }
         const found = firstAddress(interfaces);
         assert(candidates.includes(found));
-        assertEquals(rank(found), Math.min(...candidates.map(rank)));
+        const real = lists.filter((addresses) => addresses.every(usable)).flat();
+        const preferred = real.length > 0 ? real : candidates;
+        assert(preferred.includes(found));
+        assertEquals(rank(found), Math.min(...preferred.map(rank)));
       }),
       { seed: 20_260_101, numRuns: 300 },
     );

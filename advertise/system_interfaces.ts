@@ -3,6 +3,10 @@
  *
  * @module
  */
+import { isGranted } from "../kit/environment.ts";
+
+/** The values of `operstate` that rule out traffic. Tunnels and loopback report `unknown`. */
+const DOWN = ["down", "lowerlayerdown", "notpresent", "dormant"];
 
 /** A network interface, as input to `firstAddress`. */
 export interface NetworkInterface {
@@ -13,9 +17,10 @@ export interface NetworkInterface {
 }
 
 /**
- * The machine's network interfaces that have an address, in the system's order, addresses with their prefix length.
+ * The machine's network interfaces that are up and have an address, in the system's order, addresses with their prefix length.
  *
- * On Deno this needs `--allow-sys=networkInterfaces`; the other runtimes need nothing.
+ * On Deno this needs `--allow-sys=networkInterfaces`; the other runtimes need nothing. Deno also
+ * lists interfaces that are down, unless it may read `/sys/class/net`, which takes `--allow-all`.
  *
  * @throws {Error} The runtime's error if the listing is not permitted (Deno: `NotCapable`).
  *
@@ -29,8 +34,28 @@ export interface NetworkInterface {
  */
 export function systemInterfaces(): readonly NetworkInterface[] {
   const { networkInterfaces } = globalThis.process.getBuiltinModule("node:os");
-  return Object.entries(networkInterfaces()).map(([name, addresses = []]) => ({
-    name,
-    addresses: addresses.map(({ address, cidr }) => cidr ?? address),
-  }));
+  return Object.entries(networkInterfaces())
+    .filter(([name, addresses]) => !isDown(name, addresses?.[0]?.mac))
+    .map(([name, addresses = []]) => ({
+      name,
+      addresses: addresses.map(({ address, cidr }) => cidr ?? address),
+    }));
+}
+
+/** The name of an interface without its label, as in `eth0:1`. */
+export function deviceOf(name: string): string {
+  return name.split(":")[0]!;
+}
+
+function isDown(name: string, mac: string | undefined): boolean {
+  if (!isGranted({ name: "read" })) return false;
+  const { readFileSync } = globalThis.process.getBuiltinModule("node:fs");
+  const read = (file: string): string =>
+    readFileSync(`/sys/class/net/${deviceOf(name)}/${file}`, "utf8").trim();
+  try {
+    // `/sys` shows the network namespace that mounted it, where another device may have this name.
+    return DOWN.includes(read("operstate")) && read("address") === mac;
+  } catch {
+    return false;
+  }
 }

@@ -4,6 +4,7 @@
  * @module
  */
 import { abortable } from "@std/async";
+import { decoded } from "./decoding.ts";
 import { isRedirect, redirected, repeatable } from "./redirect.ts";
 import { isRequest } from "../kit/pure/fetch_classes.ts";
 import { warnIgnored } from "../kit/ignored_options.ts";
@@ -29,7 +30,7 @@ export interface MemFetchOptions {
  * a socket.
  *
  * Like `fetch`, it resolves for any status, follows redirects (to the same handler, whatever the
- * host), and aborts with its signal, also while the body streams. Unlike `fetch`, it rejects with
+ * host), decompresses the body, and aborts with its signal, also while the body streams. Unlike `fetch`, it rejects with
  * the handler's errors.
  *
  * @example Usage
@@ -65,7 +66,7 @@ export function memFetch(
       const location = isRedirect(response.status) ? response.headers.get("location") : null;
       if (location === null || request.redirect === "manual") {
         await again.drop();
-        return received(response, { url: request.url, redirected: redirects > 0, signal });
+        return received(decoded(response), { url: request.url, redirected: redirects > 0, signal });
       }
       if (request.redirect === "error" || redirects === MAX_REDIRECTS) {
         throw new TypeError(`Cannot fetch ${request.url} as it redirects to ${location}`);

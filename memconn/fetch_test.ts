@@ -1,11 +1,44 @@
 // @ts-nocheck: test code
 import { describe, it } from "node:test";
+import zlib from "node:zlib";
 import { assertEquals, assertRejects } from "@std/assert";
 import { deadline } from "@std/async";
 import { Hono } from "hono";
 import { memFetch } from "./fetch.ts";
 
 describe("memFetch", () => {
+  const encoded = (body, coding) =>
+    memFetch(() =>
+      new Response(body, { headers: { "content-encoding": coding, "content-length": "1" } })
+    )("/");
+
+  it("decompresses a body, and drops the headers that describe the compressed one", async () => {
+    const text = "tea ".repeat(100_000);
+    for (
+      const [coding, body] of [
+        ["gzip", zlib.gzipSync(text)],
+        ["X-Gzip", zlib.gzipSync(text)],
+        ["deflate", zlib.deflateSync(text)],
+        ["br", zlib.brotliCompressSync(text)],
+        ["zstd", zlib.zstdCompressSync(text)],
+        ["gzip, br", zlib.brotliCompressSync(zlib.gzipSync(text))],
+      ]
+    ) {
+      const response = await encoded(body, coding);
+      assertEquals([...response.headers.keys()].filter((name) => /g$|h$/.test(name)), []);
+      assertEquals(await response.text(), text, coding);
+    }
+  });
+
+  it("keeps a body in an unknown coding, and fails the read of a damaged one", async () => {
+    const unknown = await encoded("as it is", "gzip, other");
+    assertEquals(unknown.headers.get("content-encoding"), "gzip, other");
+    assertEquals(await unknown.text(), "as it is");
+    for (const body of ["no gzip", zlib.gzipSync("cut short").subarray(0, -9)]) {
+      await assertRejects(async () => await (await encoded(body, "gzip")).text());
+    }
+  });
+
   it("calls the handler with method, headers and body", async () => {
     const app = new Hono();
     app.post("/echo/:name", async (c) => {
