@@ -183,6 +183,27 @@ describe("cluster.api()", () => {
     assertEquals(await post({ queue: "mail", paused: false }), [200, false]);
   });
 
+  it("lists a queue's failed tasks without their data, and retries one", async () => {
+    const { a, coordination } = await two();
+    const post = async (path, body) =>
+      (await Promise.all([ask(a.api(), path, order(body)), coordination.advance(1_000)]))[0].body;
+    const mail = queue(a, "mail");
+    await mail.add("private", { id: "1", key: "k", attempts: 1 });
+    const worker = mail.work(() => Promise.reject(new Error("refused")));
+    await coordination.advance(1_000);
+    await Promise.all([worker.close(), coordination.advance(1_000)]);
+    const { tasks: [{ failedMs: _, ...task }], truncated } =
+      (await post("/failed-tasks", { queue: "mail" })).result;
+    assertEquals([task, truncated], [
+      { id: "1", key: "k", error: "Error: refused", attempts: 1 },
+      false,
+    ]);
+    for (const isRetried of [true, false]) {
+      const { result } = await post("/retry-task", { queue: "mail", id: "1", key: "k" });
+      assertEquals(result, isRetried);
+    }
+  });
+
   it("rejects invalid parameters without side effects", async () => {
     const { a, coordination } = await two();
     const [{ version }, api] = [a, a.api()];
@@ -194,7 +215,11 @@ describe("cluster.api()", () => {
         Object.entries(good).filter(([name]) => fields.includes(name)),
       );
       const bodies = [...fields, "dry_run"].flatMap((field) =>
-        odd.map((value) => ({ ...others, [field]: value }))
+        // Nearly every string is the name of a queue, and this route needs nothing else.
+        odd.filter((value) =>
+          !(path === "/failed-tasks" && field === "queue" && value && typeof value === "string")
+        )
+          .map((value) => ({ ...others, [field]: value }))
       );
       for (const body of [...bodies, "{", "[]", "null", "[".repeat(100_000)]) {
         const answer = await ask(api, path, order(body));
