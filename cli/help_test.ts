@@ -22,8 +22,10 @@ describe("--help", needs("read"), () => {
     const lines = readdirSync(new URL(".", import.meta.url), { recursive: true })
       // up_member.ts reads only a variable that up has set.
       .filter((file) => file.endsWith(".ts") && !/_test|_harness|testdata|up_member/.test(file))
-      .flatMap((file) => read(file).match(/.*(process\.env|styleText\().*/g) ?? [])
-      .map((line) => line.replace("styleText(", "FORCE_COLOR NO_COLOR TERM ")); // which it reads for us
+      .flatMap((file) => read(file).match(/.*(process\.env|styleText\(|dirVariable\().*/g) ?? [])
+      // These functions read variables for us.
+      .map((line) => line.replace("styleText(", "FORCE_COLOR NO_COLOR TERM "))
+      .map((line) => line.replace("dirVariable(", "CK_DIR "));
     assertEquals(named, variables(lines.join("\n")));
   });
 });
