@@ -27,10 +27,15 @@ export async function importBaseImage(
     mkdirSync(dirname(root + to), { recursive: true });
     copyFileSync(from, root + to);
   };
+  // The image has no `ld.so.cache`, by which this machine may find libraries in other folders.
+  const libraryDirs = new Set<string>();
   const addProgram = async (command: string, to: string): Promise<void> => {
     const path = (await outputOf(["sh", "-c", 'command -v "$0"', command])).trim();
     add(path, to);
-    for (const [library] of (await outputOf(["ldd", path])).matchAll(/\/\S+/g)) add(library);
+    for (const [library] of (await outputOf(["ldd", path])).matchAll(/\/\S+/g)) {
+      add(library);
+      libraryDirs.add(dirname(library));
+    }
   };
   for (const name of PROGRAMS) await addProgram(name, `/bin/${name}`);
   await addProgram(runtime.command, `/usr/local/bin/${runtime.name}`);
@@ -39,7 +44,11 @@ export async function importBaseImage(
 
   // The builds install from the registry that this machine uses, and trust what it trusts.
   const registry = (await outputOf(["npm", "config", "get", "registry"])).trim();
-  const env = ["PATH=/usr/local/bin:/bin", `NPM_CONFIG_REGISTRY=${registry}`];
+  const env = [
+    "PATH=/usr/local/bin:/bin",
+    `LD_LIBRARY_PATH=${[...libraryDirs].join(":")}`,
+    `NPM_CONFIG_REGISTRY=${registry}`,
+  ];
   const certificates = process.env.NODE_EXTRA_CA_CERTS ?? CERTIFICATES;
   if (existsSync(certificates)) {
     add(certificates, CERTIFICATES);

@@ -30,7 +30,7 @@ export const STEPS: readonly Step[] = [{
   async run(shop) {
     const out = await shop.terminal.type("Start");
     assert(/^123/m.test(out), `The three members did not count to 3:\n${out}`);
-    shop.token = /^[\da-f]{64}\b/m.exec(out)?.[0] ?? "";
+    shop.token = out.trim().split("\n").at(-1)!;
     const page =
       "curl -sS -o /dev/null -w '%{http_code} ' -H 'accept: text/html' localhost:8081/cluster";
     const codes = await shop.terminal.run(`${page}; ${page} -u :${shop.token}`);
