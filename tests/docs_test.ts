@@ -332,7 +332,7 @@ const PROGRAMS = [
     page: "docs/guides/embedding.md",
     name: "a member in another copy of Hono is joined, and serves its API",
     on: "Deno",
-    blocks: ["Deno.serve(", "cluster.api()"],
+    blocks: ["Deno.serve(", "cluster.api("],
     test: (code, api) =>
       run(
         `${code.replace('"hono"', '"hono4"').replace("const requests", `${api}$&`)}
