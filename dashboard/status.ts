@@ -150,7 +150,7 @@ export interface Status {
   /** The queried member's health; also `degraded` if a peer is unreachable or has a divergent view. */
   readonly health: Health;
   readonly members: readonly MemberStatus[];
-  /** The members that were evicted, and not replaced or removed. Absent if there are none. */
+  /** The members that were evicted, and not replaced or removed, unless `members` lists them. Absent if there are none. */
   readonly evicted?: readonly string[] | undefined;
   readonly partitions: readonly PartitionStatus[];
   /** The moves in progress. */

@@ -22,7 +22,7 @@ export function describeDataSafety(status: Status): string | undefined {
   const without = `Without ${listed(absent, ", ")}`;
   const replicas = liveReplicasOf(status);
   if (members.find(({ name }) => name === self)?.says?.hearsMajority === false) {
-    return `${without}, ${self} reaches no majority, so it cannot serve the data or tell whether any is lost.`;
+    return `${without}, this member reaches no majority, so it cannot serve the data or tell whether any is lost.`;
   }
   const unavailable = replicas.filter((count) => count === 0).length;
   if (unavailable > 0) {

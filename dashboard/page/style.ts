@@ -94,7 +94,7 @@ thead { white-space: nowrap }
 const SECTIONS = `
 .verdict { flex: 1 1 22rem; border-color: currentColor; background: color-mix(in srgb, currentColor 6%, var(--card)) }
 .verdict h2 { font-size: 1.25rem; text-transform: capitalize }
-.verdict ul { color: var(--text) }
+.verdict ul { display: grid; gap: 4px; color: var(--text) }
 #summary dl { flex: 1 1 30rem; display: grid; grid-template-columns: repeat(auto-fit, minmax(7rem, 1fr)); gap: 10px; align-items: center }
 #summary dd b { font-size: 1.5rem }
 #findings { border-color: var(--bad) }

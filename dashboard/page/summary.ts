@@ -54,9 +54,9 @@ export function summary(status: Status): Markup {
     hasPartitions && figure("Partitions served", served.length, partitions.length, "bad"),
     figure("Members up", up.length, members.length + evicted.length, "warn"),
     withView.length > 1 && figure("Views in sync", agreeing.length, withView.length, "bad"),
-    hasPartitions && figure("Fewest live replicas", replicas, status.wantedReplicas, "warn"),
+    hasPartitions && figure("Live replicas", replicas, status.wantedReplicas, "warn"),
     failureTolerance !== undefined &&
-    markup`<div><dt>Members that can fail</dt><dd><b>${failureTolerance}</b></dd></div>`,
+    markup`<div><dt>Failures tolerated</dt><dd><b>${failureTolerance}</b></dd></div>`,
   ];
   return markup`<div class="card verdict ${toneOf(health.status)}">
 <h2 class="dot" aria-live="polite">${health.status}</h2>

@@ -76,7 +76,9 @@ class Gatherer {
       atMs,
     });
     const events = [...this.#history ?? [], ...reporter?.journal.upTo(Infinity) ?? []];
-    const evicted = missingMembers(runtime?.state ?? NO_STATE);
+    // Without a majority, an evicted voter is listed among the members.
+    const evicted = missingMembers(runtime?.state ?? NO_STATE)
+      .filter((name) => !tables.members.some((one) => one.name === name));
     return {
       format: 1,
       kind: "cluster",

@@ -74,14 +74,14 @@ describe("GET /status", () => {
         `${label} ${count}/${of} ${tone}`.trim()
       );
     };
-    assertEquals((await figures()).at(-1), "Fewest live replicas 3/3");
+    assertEquals((await figures()).at(-1), "Live replicas 3/3");
     world.pause("c", 60_000);
     await world.advance(10_000);
     assertEquals(await figures(), [
       "Partitions served 12/12",
       "Members up 2/3 warn",
       "Views in sync 2/2",
-      "Fewest live replicas 2/3 warn",
+      "Live replicas 2/3 warn",
     ]);
     world.pause("b", 60_000);
     await world.advance(10_000);
@@ -98,9 +98,13 @@ describe("GET /status", () => {
       assertStringIncludes(page, "Without c, every partition has at least 2 live replicas, so its");
       assertMatch(page, /The controller is [ab]\./);
       assertMatch(page, /Members up<\/dt><dd><b class="warn">2<\/b> of 3/);
-      assertStringIncludes(page, "Members that can fail</dt><dd><b>0</b>");
+      assertStringIncludes(page, "Failures tolerated</dt><dd><b>0</b>");
     }
     assertEquals((await read(a)).evicted, ["c"]);
+    world.pause("b", 60_000);
+    await world.advance(10_000);
+    const [{ members, evicted = [] }] = await Promise.all([read(a), world.advance(5_000)]);
+    assertEquals([...members.map(({ name }) => name), ...evicted].sort(), ["a", "b", "c"]);
   });
 
   it("names the data that only a dead member has", async () => {
