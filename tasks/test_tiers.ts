@@ -21,7 +21,7 @@ const SLOW: readonly RegExp[] = [
   /^cluster\/(strategies|http\/(forward|read_access)|start\/\w+\/(environment|hot_reload|mistakes|namespaces|saved_data))_test/,
   /\/member\/(handoff\/(durable|provide)|shutdown\/(listener_drain|successors|votes)|monitoring\/status\/status)_test/,
   /^cluster\/acceptance\/(bootstrap|failed_process|gossip|join|gone_members|lost_majority|messages|process|survivors)_test/,
-  /^cluster\/acceptance\/(events|failed_member|membership|moves|partial_failures|probation|protocol|rebalance_delay)_test/,
+  /^cluster\/acceptance\/(events|failed_member|membership|moves|partial_failures|probation|protocol|rebalance_delay|shortfall)_test/,
   /^gossip\/(swim\/wire\/msgpack|scuttlebutt\/(tests\/lifecycle|wire\/codec))_test/,
   /\/objects\/tests\/(alarms|lifecycle|member|slow_handlers|sockets|storage)_test/,
   /\/jobs\/api\/(cron|gaps|guarantees|lock_failover)_test/,

@@ -23,7 +23,6 @@ import "../cluster/acceptance/migration_test.ts";
 import "../cluster/acceptance/one_cluster_test.ts";
 import "../cluster/acceptance/other_strategy_test.ts";
 import "../cluster/acceptance/overload_test.ts";
-import "../cluster/acceptance/shortfall_test.ts";
 import "../cluster/acceptance/starting_member_test.ts";
 import "../cluster/acceptance/superseded_test.ts";
 import "../cluster/client/data/link_test.ts";
@@ -49,6 +48,7 @@ import "../cluster/coordination/core/health/address_checks_test.ts";
 import "../cluster/coordination/core/health/event_loop_lag_test.ts";
 import "../cluster/coordination/core/health/peer_probes_test.ts";
 import "../cluster/coordination/core/health/quarantines_test.ts";
+import "../cluster/coordination/core/health/shortfall_test.ts";
 import "../cluster/coordination/core/levels_test.ts";
 import "../cluster/coordination/core/reducer/adding_test.ts";
 import "../cluster/coordination/core/reducer/invariants_test.ts";
@@ -581,6 +581,7 @@ for (
     "cluster/acceptance/protocol_test.ts",
     "cluster/acceptance/rebalance_delay_test.ts",
     "cluster/acceptance/secret_rotation_test.ts",
+    "cluster/acceptance/shortfall_test.ts",
     "cluster/acceptance/survivors_test.ts",
     "cluster/client/browser_test.ts",
     "cluster/client/call_test.ts",

@@ -225,13 +225,26 @@ export class GossipStrategy implements Strategy {
 
   /** Recomputes and publishes the state. */
   #recompute(): State {
-    const { clock, wallMs, changed } = this.#options;
-    const nodes = this.#node!.keys.nodes();
+    const { clock, changed } = this.#options;
     const now = clock.now();
-    const nowMs = wallMs();
+    const problems = this.problems.join();
+    const state = this.#nextState(now);
+    changed(state);
+    if (this.problems.join() !== problems) this.#options.sessionChanged();
+    this.#forget(state);
+    this.#cancel();
+    const deadline = this.#roster.deadline(now);
+    if (deadline < Infinity && this.#started) {
+      this.#cancel = clock.setTimer(deadline - now, () => this.#recompute());
+    }
+    return state;
+  }
+
+  #nextState(now: number): State {
+    const nodes = this.#node!.keys.nodes();
+    const nowMs = this.#options.wallMs();
     const heard = nodes.filter(({ left }) => !left)
       .map(({ id: name, down }) => ({ name, down, text: this.#textOf(name) }));
-    const problems = this.problems.join();
     const timed = this.#state.members.map((one) => ({ ...one, ...this.#roster.timesOf(one.name) }));
     const members = this.#roster.update(heard, this.#layout, now);
     this.#recordEvictions({ ...this.#state, members: timed }, members);
@@ -244,21 +257,11 @@ export class GossipStrategy implements Strategy {
     });
     const own = state.members.filter(({ id }) => id === this.member);
     const update = this.#shortfall.next(state, own);
-    if (update !== undefined) {
-      this.#changes = { ...this.#changes, ...update.profile };
-      this.#announce();
-    }
-    // A state in which this member's record is outdated would look healthy.
-    if (update === undefined) changed(state);
-    if (this.problems.join() !== problems) this.#options.sessionChanged();
-    if (update !== undefined) return this.#recompute();
-    this.#forget(state);
-    this.#cancel();
-    const deadline = this.#roster.deadline(now);
-    if (deadline < Infinity && this.#started) {
-      this.#cancel = clock.setTimer(deadline - now, () => this.#recompute());
-    }
-    return state;
+    if (update === undefined) return state;
+    // A state without this member's latest record of evictions would look healthy.
+    this.#changes = { ...this.#changes, ...update.profile };
+    this.#announce();
+    return this.#nextState(now);
   }
 
   /** Only a member that has seen another live knows the cluster's size before its crash. */
