@@ -147,7 +147,9 @@ export class Cluster extends TypedEventTarget<ClusterEventMap> implements AsyncD
   get config(): Readonly<Record<string, unknown>> {
     const { self: { name, addr }, partitions } = this;
     const hash = this.#lifecycle.runtime?.state.hash || undefined;
-    return configOf(this.#lifecycle.options, { name, addr, partitions: partitions.length, hash });
+    const { options, engineConfig } = this.#lifecycle;
+    const config = configOf(options, { name, addr, partitions: partitions.length, hash });
+    return Object.freeze({ ...config, ...engineConfig });
   }
 
   /** The cluster's health as this member sees it. Plain data, for a probe or a status page. */

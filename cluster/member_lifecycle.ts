@@ -15,6 +15,8 @@ import type { EarlyCalls } from "./member/handles/early_calls.ts";
 export interface MemberLifecycle {
   readonly options: ResolvedOptions;
   readonly addr: string;
+  /** The entries of `config` in which an engine on another thread differs from `options`. */
+  readonly engineConfig?: object | undefined;
   readonly simulatedHost: SimulatedHost | undefined;
   /** Absent if the members' traffic does not pass this thread. */
   readonly transport?: Http2Transport | undefined;

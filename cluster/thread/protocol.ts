@@ -41,6 +41,8 @@ export function isEnvelope<T>(message: unknown): message is Envelope<T> {
 export interface EngineStatus {
   readonly name: string;
   readonly addr: string;
+  /** The entries of `config` that change if the engine generates its secret. */
+  readonly config: { readonly secret: boolean; readonly encryption: string };
   readonly member: MemberId;
   readonly session: number;
   readonly leaseMs: number;

@@ -150,6 +150,9 @@ describe("copies of a program", ALL, () => {
     const [a, b] = await Promise.all([machine.start(), machine.start({ THREAD: "1" })]);
     await formed(a, b);
     assertEquals([await count(a), await count(b)], ["1", "2"]);
+    for (const { config } of [await report(a), await report(b)]) {
+      assertEquals([config.secret, config.encryption], [true, "required"]);
+    }
     const place = { cwd: machine.tmp, env: { TMPDIR: machine.tmp } };
     const { out } = await exits(0, ["get", "visits", "all", "--url", b.addr], place);
     assertEquals(out.trim(), "2");

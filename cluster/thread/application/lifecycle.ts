@@ -159,6 +159,10 @@ export class ThreadLifecycle implements MemberLifecycle {
     return this.runtime?.status.addr ?? this.simulatedHost?.addr ?? this.options.advertiseAddr;
   }
 
+  get engineConfig(): object | undefined {
+    return this.runtime?.status.config;
+  }
+
   get http(): Observer {
     return this.#observer;
   }

@@ -24,12 +24,13 @@ export class StatusFeed {
   next(): Omit<EngineMessage, "batch"> | undefined {
     if (this.#lifecycle === undefined || !this.isStale) return undefined;
     this.isStale = false;
-    const { addr, runtime, servesCalls } = this.#lifecycle;
+    const { addr, options: { secret, encryption }, runtime, servesCalls } = this.#lifecycle;
     const { state, local, data, health, monitor, leaderships, soleReplicas } = runtime!;
     const { member, session, leaseMs, failoverMs, holdsLease, hasQuorum } = local;
     const status: EngineStatus = {
       name: runtime!.name,
       addr,
+      config: { secret: secret !== undefined, encryption },
       member,
       session,
       leaseMs,
