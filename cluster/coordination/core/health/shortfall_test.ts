@@ -88,6 +88,21 @@ describe("a shortfall", () => {
     join("e");
     assertEquals([settle(next), next.current(log.state)], ["", undefined]);
     assertEquals(log.state.members.flatMap(({ shortfall }) => shortfall?.evicted ?? []), []);
+    join("f");
+    assertEquals(next.next(log.state), undefined);
+  });
+
+  it("is recorded anew after an earlier one, and not at all in a large cluster", () => {
+    const { log, join, settle, crash, evict } = clusterOf({ a: {}, b: {}, c: {}, d: {} });
+    crash("d");
+    evict("d");
+    crash("c");
+    evict("c");
+    assertEquals(log.state.members[0].shortfall.revision, 1);
+    join("e");
+    settle();
+    crash("e");
+    assertEquals([evict("e"), log.state.members[0].shortfall.revision], ["e", 3]);
   });
 
   it("is accepted from a peer only in its exact shape", () => {
