@@ -22,7 +22,7 @@ export type ProposalFailure =
   | "notLeader"
   /** A leadership transfer is in progress. */
   | "transferring"
-  /** The queue is full. */
+  /** The queue is full, or the log is, as snapshots fail. */
   | "overloaded"
   /** The command exceeds `maxCommandBytes`. */
   | "tooLarge"
@@ -124,9 +124,9 @@ export class ReadError extends Error {
   constructor(
     reason: ReadError["reason"],
     leader?: LeaderHint | undefined,
-    options?: ErrorOptions,
+    options?: ErrorOptions & { readonly detail?: string | undefined },
   ) {
-    const because = explain(reason, leader, options?.cause);
+    const because = options?.detail ?? explain(reason, leader, options?.cause);
     super(`Cannot serve a read (${reason})${because && `: ${because}`}`, options);
     this.reason = reason;
     this.leader = leader;

@@ -131,6 +131,12 @@ export function raftMetrics(options: RaftMetricsOptions): Registry {
     "Index of the newest snapshot",
     ({ status }) => status.snapshot?.index ?? 0,
   );
+  scalar(
+    "gauge",
+    "snapshot_failing",
+    "1 from a failed snapshot until one succeeds",
+    ({ status }) => Number(status.snapshotError !== undefined),
+  );
   scalar("gauge", "voters", "Voting members", ({ status }) => status.config.voters.length);
   scalar("gauge", "learners", "Non-voting members", ({ status }) => status.config.learners.length);
   labeled(

@@ -41,6 +41,9 @@ export interface StateMachine<Result = unknown> {
    * - Any other function must capture the state before it returns, even if it returns a generator.
    *   Its chunks are read while later commands are applied and must not reflect them, so copy the
    *   state or keep it immutable.
+   *
+   * A chunk may be any typed array or `DataView`. A failure costs only that snapshot: the node keeps
+   * its log and tries again. So do five minutes without a chunk.
    */
   snapshot(): AsyncIterable<Uint8Array> | Iterable<Uint8Array>;
   /**
@@ -84,7 +87,7 @@ export interface StateMachine<Result = unknown> {
   /**
    * Serializes the results of commands with a session. They are replicated state, so that a
    * duplicate gets the original's result. Forwarded commands always have a session. If the codec
-   * throws, as JSON does for a `bigint`, the first call still gets its result and a duplicate fails
+   * throws, as the default does for all that JSON would change, the first call still gets its result and a duplicate fails
    * with `resultLost`.
    *
    * @default {JSON}

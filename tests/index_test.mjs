@@ -441,6 +441,7 @@ import "../raft/node/raft_node_state_machine_test.ts";
 import "../raft/node/raft_node_storage_test.ts";
 import "../raft/node/raft_node_streams_test.ts";
 import "../raft/node/raft_node_test.ts";
+import "../raft/node/raft_node_user_code_test.ts";
 import "../raft/raft_metrics_test.ts";
 import "../raft/recover_cluster_test.ts";
 import "../raft/snapshot/memory_snapshot_store_test.ts";

@@ -14,10 +14,15 @@ const entryOverheadBytes = 16;
  * Pauses during a snapshot restore, and at `maxApplyingBytes` to bound memory.
  */
 export function emitCommitted(s: RaftState): void {
-  if (s.restoring !== undefined) return;
   const limit = Math.min(s.commit, s.log.durable);
   const first = s.applying + 1;
   if (first > limit) return;
+  const { backlog } = s;
+  backlog.through = Math.max(backlog.through, s.applying);
+  while (backlog.through < limit) {
+    backlog.bytes += s.log.entry(++backlog.through)!.data.length + entryOverheadBytes;
+  }
+  if (s.restoring !== undefined) return;
   let { applyingBytes } = s;
   let last = s.applying;
   let bytes = 0;
@@ -33,6 +38,8 @@ export function emitCommitted(s: RaftState): void {
   }
   if (last < first) return;
   assert(last <= s.log.durable, "only durable entries are applied");
+  backlog.bytes -= bytes;
+  assert(last < limit || backlog.bytes === 0, "the backlog counts only entries that wait");
   s.applying = last;
   s.applyingBytes = applyingBytes;
   s.pages.push({ last, bytes, commandBytes });

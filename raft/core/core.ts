@@ -146,6 +146,7 @@ export class RaftCore implements RaftCoreContract {
       applying: at,
       pages: [],
       applyingBytes: 0,
+      backlog: { through: 0, bytes: 0 },
       reportedRole: "follower",
       reportedTerm: hard.term,
       reportedLeader: undefined,

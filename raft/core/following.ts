@@ -14,6 +14,11 @@ export function receiveAppend(s: RaftState, m: AppendMessage): void {
   s.electionSince = s.now;
   const { log } = s;
   if (m.prevIndex <= s.commit && contradictsCommitted(s, m)) return;
+  if (m.entries.length > 0 && s.backlog.bytes >= s.settings.maxBacklogBytes) {
+    // A response would make the leader send them again at once. Without one, each heartbeat probes.
+    const detail = `takes no new entries, as ${s.backlog.bytes} bytes wait for the state machine`;
+    return s.outbox.refuse("backlog", detail);
+  }
   // Committed entries match every later leader's log and are never overwritten (§5.4).
   if (m.prevIndex < s.commit) {
     acknowledge(s, m.from, s.commit);

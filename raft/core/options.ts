@@ -83,6 +83,11 @@ export interface RaftOptions {
    * @default {4194304}
    */
   readonly maxApplyingBytes?: number;
+  /**
+   * Bytes of committed entries that may wait beyond those, before a follower takes no new ones. 1 or more.
+   * @default {67108864}
+   */
+  readonly maxBacklogBytes?: number;
   /** Maximum pending reads. 1 or more. @default {65536} */
   readonly maxPendingReads?: number;
   /** Entries retained behind a snapshot for slow followers. 0 or more. @default {8192} */
@@ -118,6 +123,7 @@ export const defaultRaftSettings: RaftSettings = Object.freeze({
   maxInflightBytes: 4 * 1024 * 1024,
   maxUncommittedBytes: 64 * 1024 * 1024,
   maxApplyingBytes: 4 * 1024 * 1024,
+  maxBacklogBytes: 64 * 1024 * 1024,
   maxPendingReads: 65_536,
   trailingEntries: 8192,
   trailingBytes: 16 * 1024 * 1024,
@@ -130,6 +136,7 @@ const counts = [
   "maxInflightBytes",
   "maxUncommittedBytes",
   "maxApplyingBytes",
+  "maxBacklogBytes",
   "maxPendingReads",
 ] as const;
 

@@ -37,6 +37,7 @@ export function receiveSnapshot(s: RaftState, m: SnapshotMessage): void {
   s.applying = meta.index;
   s.pages.length = 0;
   s.applyingBytes = 0;
+  s.backlog.bytes = 0;
   s.outbox.mark(meta, true);
   s.outbox.pushDurable({ type: "restore", meta });
   acknowledge(s, m.from, meta.index);

@@ -85,6 +85,8 @@ export interface RaftState {
   applying: Index;
   pages: ApplyingPage[];
   applyingBytes: number;
+  /** The entries after `applying` that could be applied: their last index, and their size. */
+  backlog: { through: Index; bytes: number };
 
   /** The values last reported through effects. */
   reportedRole: Role;

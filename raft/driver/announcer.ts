@@ -53,13 +53,13 @@ export class Announcer {
   /** Reports a rejected input. */
   refuse(reason: string, detail: string): void {
     this.refusals.add(reason);
-    this.#warn("refused", reason, { reason, detail });
+    this.#warn("refused", reason, { reason, detail }, reason === "backlog");
     this.events.dispatchEvent(new CustomEvent("refused", { detail: { reason, detail } }));
   }
 
   /** Reports a non-fatal failure. */
-  failed(summary: string, error: unknown): void {
-    this.#warn(summary, summary, { error });
+  failed(summary: string, error: unknown, needsOperator: boolean = false): void {
+    this.#warn(summary, summary, { error }, needsOperator);
     this.refusals.add("snapshot");
     const detail = `${summary}: ${error instanceof Error ? error.message : error}`;
     this.events.dispatchEvent(

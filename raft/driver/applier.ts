@@ -32,7 +32,7 @@ export interface StateSource extends AsyncIterable<Uint8Array> {
 
 /** A point-in-time snapshot that is not stored yet. */
 export interface Captured extends AppliedPosition {
-  /** The state machine's data, written after `head`. */
+  /** What the state machine returned, to be written after `head`. It throws what that threw. */
   readonly chunks: AsyncIterable<Uint8Array> | Iterable<Uint8Array>;
   /** The encoded session table. */
   readonly head: Uint8Array;
@@ -103,6 +103,8 @@ export class Applier<Result> {
   #head = 0;
   #captures: ((captured: Captured) => void)[] = [];
   #busy = false;
+  /** The state machine's method that the queue waits for. */
+  awaited: { readonly method: string; readonly sinceMs: number } | undefined;
   /** The latest asynchronous apply or restore. */
   #write: Promise<void> | undefined;
   #scheduled = false;
@@ -132,6 +134,11 @@ export class Applier<Result> {
   /** The number of entries waiting to be applied. */
   get waiting(): number {
     return this.#waiting;
+  }
+
+  /** The number of restores that have not begun. */
+  get waitingRestores(): number {
+    return this.#jobs.slice(this.#head).filter(({ type }) => type === "restore").length;
   }
 
   /** The number of client sessions. */
@@ -217,7 +224,7 @@ export class Applier<Result> {
         else {
           this.#advance();
           this.#write = this.#restore(job.meta, job.chunks);
-          this.#pauseFor(this.#write);
+          this.#pauseFor(this.#write, "restore");
         }
       } catch (error) {
         this.#fail(error);
@@ -319,7 +326,7 @@ export class Applier<Result> {
     this.#write = outcome.then((results) => {
       if (!this.#closed) finish(results);
     });
-    this.#pauseFor(this.#write);
+    this.#pauseFor(this.#write, "apply");
   }
 
   #reportSessionResults(
@@ -350,10 +357,10 @@ export class Applier<Result> {
   #capture(done: (captured: Captured) => void): void {
     const { stateMachine } = this.#options;
     const head = snapshotHead(this.#sessions.encode());
-    const chunks = stateMachine.snapshot();
+    const chunks = chunksOf(stateMachine);
     const { promise: released, resolve: release } = Promise.withResolvers<void>();
     // A generator has captured nothing yet: it reads the live state for each chunk.
-    if (isGeneratorFunction(stateMachine.snapshot)) this.#pauseFor(released);
+    if (isGeneratorFunction(stateMachine.snapshot)) this.#pauseFor(released, "snapshot");
     done({ ...this.#position, head, chunks, release });
   }
 
@@ -363,9 +370,11 @@ export class Applier<Result> {
   }
 
   /** Pauses the queue until an asynchronous job completes. */
-  #pauseFor(job: Promise<void>): void {
+  #pauseFor(job: Promise<void>, method?: string): void {
     this.#busy = true;
+    if (method !== undefined) this.awaited = { method, sinceMs: this.#options.clock.now() };
     job.then(() => {
+      this.awaited = undefined;
       this.#busy = false;
       this.#run();
     }, (error) => this.#fail(error));
@@ -385,6 +394,17 @@ interface SessionCommand {
   readonly sameAs?: number;
   /** Set for a command that is applied. */
   readonly slot?: SessionSlot;
+}
+
+/** A failed `snapshot()` has changed no state, so it fails only the reading of its chunks. */
+function chunksOf(stateMachine: Pick<StateMachine, "snapshot">): Captured["chunks"] {
+  try {
+    const chunks = stateMachine.snapshot();
+    if (isPromise(chunks)) chunks.then(undefined, () => {}); // reading it reports the mistake
+    return chunks;
+  } catch (error) {
+    return { [Symbol.asyncIterator]: () => ({ next: () => Promise.reject(error) }) };
+  }
 }
 
 /** Whether a function's body first runs when its result is iterated. Works across realms. */

@@ -70,6 +70,9 @@ export class Calls<Result> {
           `it must have at most ${maxCommandBytes} bytes: current value is ${command.length}`,
         );
       }
+      // The leader's snapshots probably fail too, and its response could not say why.
+      const { refusal } = this.#runtime.snapshots;
+      if (refusal !== undefined) return sink.failed("not-proposed", "overloaded", refusal);
       if (view.role !== "leader") return this.#proposeOnFollower(command, options, sink);
       const data = options.session === undefined
         ? this.#encoder.encode(command)
@@ -203,7 +206,12 @@ export class Calls<Result> {
     const { signal } = options;
     return new Promise((resolve, reject) => {
       const fail = (reason: ReadError["reason"], cause: unknown) =>
-        reject(new ReadError(reason, view.hint, { cause }));
+        reject(
+          new ReadError(reason, view.hint, {
+            cause,
+            detail: reason === "timeout" ? this.#stall() : undefined,
+          }),
+        );
       if (signal?.aborted) return fail("aborted", signal.reason);
       const abort = () => {
         reads.forget(read);
@@ -278,10 +286,21 @@ export class Calls<Result> {
       },
       failed: (outcome, reason, detail) => {
         sink.release?.();
-        reject(this.#error(outcome, reason, detail));
+        const isTimeout = reason === "timeout" || reason === "enqueueTimeout";
+        reject(this.#error(outcome, reason, (isTimeout && this.#stall()) || detail));
       },
     };
     return sink;
+  }
+
+  /** Names the user's code that has kept this node waiting for an election timeout, if any has. */
+  #stall(): string | undefined {
+    const { applier: { awaited }, driver, options: { clock, electionTimeoutMs } } = this.#runtime;
+    const [what, sinceMs = Infinity] = awaited === undefined
+      ? ["the log store's persist()", driver.awaitsLogSinceMs]
+      : [`the state machine's ${awaited.method}()`, awaited.sinceMs];
+    const waitedMs = Math.round(clock.now() - sinceMs);
+    return waitedMs >= electionTimeoutMs ? `${what} has not ended for ${waitedMs} ms` : undefined;
   }
 
   #error(

@@ -45,6 +45,7 @@ export function createCore<Result>(
     maxAppendEntries: options.maxBatchCommands,
     // The driver applies backpressure before the core reaches this limit and rejects proposals.
     maxUncommittedBytes: finite(options.maxUnappliedBytes * 2),
+    maxBacklogBytes: finite(options.maxUnappliedBytes),
     maxPendingReads: finite(options.maxPendingReads),
     trailingEntries: finite(options.trailingEntries),
   });

@@ -70,6 +70,8 @@ export class RaftDriver {
   #running = false;
   #persisting = 0;
   #persistingBytes = 0;
+  /** When the log store last completed a write, or got one while it was idle. */
+  #progressMs = 0;
   readonly #counts = { steps: 0, persists: 0, lateTimers: 0, worstTimerLatenessMs: 0 };
 
   constructor(options: RaftDriverOptions) {
@@ -113,6 +115,11 @@ export class RaftDriver {
   /** Whether the write backlog is too large to accept more entries from the leader. */
   get full(): boolean {
     return this.#persistingBytes > (this.#options.maxPersistingBytes ?? 64 * 1024 * 1024);
+  }
+
+  /** Since when the log store has had writes and completed none. */
+  get awaitsLogSinceMs(): number | undefined {
+    return this.#persisting > 0 ? this.#progressMs : undefined;
   }
 
   /** Stops permanently. In-flight writes complete, but the effects waiting for them are dropped. */
@@ -163,13 +170,14 @@ export class RaftDriver {
     let bytes = 0;
     for (const { data } of effect.entries) bytes += data.length;
     this.#counts.persists++;
-    this.#persisting++;
+    const startedAt = this.#options.clock.now();
+    if (this.#persisting++ === 0) this.#progressMs = startedAt;
     this.#persistingBytes += bytes;
     this.#options.persisting?.(effect);
-    const startedAt = this.#options.clock.now();
     this.#options.log.persist(effect).then(
       () => {
-        if (effect.sync) this.durations.add(this.#options.clock.now() - startedAt);
+        this.#progressMs = this.#options.clock.now();
+        if (effect.sync) this.durations.add(this.#progressMs - startedAt);
         this.#durable(effect, bytes, effects, next);
       },
       (error) => this.#halt(error),

@@ -100,7 +100,12 @@ export class NodeRuntime<Result> {
       },
       halted: (error) => this.#halt(error),
     });
-    this.proposals = new Proposals({ ...options, feed, token });
+    this.proposals = new Proposals({
+      ...options,
+      feed,
+      token,
+      refusal: () => this.snapshots.refusal,
+    });
     this.reads = new Reads({
       clock,
       defer: Reflect.get(options, CONTROL_PLANE) ? microtask : defer,
@@ -130,7 +135,8 @@ export class NodeRuntime<Result> {
           !peer.isDeparting
         ),
       retained: options.retainedSnapshots,
-      failed: (summary, error) => this.announcer.failed(summary, error),
+      failed: (summary, error) =>
+        this.announcer.failed(summary, error, this.snapshots.error !== undefined),
       stored: (meta, from) => this.announcer.emit("snapshot", { meta, from }),
     }, opened.snapshot);
     const randomPart = () => Math.floor(random() * 2 ** 52).toString(36).padStart(11, "0");
@@ -289,6 +295,8 @@ export class NodeRuntime<Result> {
       ...(options.transportLimits && { limits: options.transportLimits }),
       handlers: {
         message: (message) => {
+          const grows = message.type === "append" && message.entries.length > 0;
+          if (grows && this.snapshots.isLogFull) return;
           if (controlPlane?.accepts(message) !== false) feed({ type: "message", message });
         },
         forwarded: (from, forwarded) => this.#forwarded(from, forwarded),

@@ -28,6 +28,8 @@ export interface ProposalsOptions {
   readonly feed: (input: RaftInput) => void;
   /** Returns a new request ID. */
   readonly token: () => number;
+  /** Why no command may be added now, if none may. */
+  readonly refusal?: () => string | undefined;
   /** Maximum queued bytes; further proposals fail as overloaded. */
   readonly maxQueuedBytes: number;
   /** Maximum bytes appended but not yet applied; further proposals stay queued. */
@@ -109,6 +111,8 @@ export class Proposals<Result> {
     if (this.#closed !== undefined) {
       return failProposal(pending, "not-proposed", this.#closed.reason);
     }
+    const refusal = this.#options.refusal?.();
+    if (refusal !== undefined) return failProposal(pending, "not-proposed", "overloaded", refusal);
     const bytes = pending.data.length;
     if (this.#queuedBytes > 0 && this.#queuedBytes + bytes > this.#options.maxQueuedBytes) {
       return failProposal(pending, "not-proposed", "overloaded");

@@ -6,12 +6,14 @@
  *
  * @module
  */
+import { isDeepStrictEqual } from "node:util";
 import type { Index } from "../core/entry.ts";
 import type { ResultCodec } from "../state_machine.ts";
 import { ByteReader } from "../wire/byte_reader.ts";
 import { ByteWriter } from "../wire/byte_writer.ts";
 import type { LoggedSession } from "./command.ts";
 import { LostResult } from "./lost_result.ts";
+import { viewedBytes } from "./viewed_bytes.ts";
 
 /** Table limits. They must match on all members, so they are not node options. */
 export interface SessionLimits {
@@ -54,12 +56,17 @@ export type SessionLookup<Result> =
 const EXPIRED = Object.freeze({ type: "expired" });
 const EMPTY = new Uint8Array(0);
 
-/** Encodes results as UTF-8 JSON, and `undefined` as zero bytes. */
+/** Encodes results as UTF-8 JSON, and `undefined` as zero bytes. It throws for a result that JSON would change. */
 export function jsonResults<Result>(): ResultCodec<Result> {
   const encoder = new TextEncoder();
   const decoder = new TextDecoder();
   return {
-    encode: (result) => encoder.encode(result === undefined ? "" : JSON.stringify(result)),
+    encode(result) {
+      if (result === undefined) return EMPTY;
+      const text = JSON.stringify(result) ?? "null";
+      if (isDeepStrictEqual(JSON.parse(text), result)) return encoder.encode(text);
+      throw new TypeError("JSON would change the result");
+    },
     decode: (bytes) =>
       (bytes.length === 0 ? undefined : JSON.parse(decoder.decode(bytes))) as Result,
   };
@@ -138,13 +145,8 @@ export class Sessions<Result> {
    */
   storeResult(slot: SessionSlot, result: Result): LostResult | undefined {
     try {
-      const bytes = this.#codec.encode(result);
-      if (!ArrayBuffer.isView(bytes)) {
-        throw new TypeError(
-          `Cannot store a result as 'results.encode' must return a Uint8Array: current value is of type ${typeof bytes}`,
-        );
-      }
-      slot.result = bytes;
+      const rule = "Cannot store a result as 'results.encode' must return";
+      slot.result = viewedBytes(this.#codec.encode(result), rule);
       return undefined;
     } catch (error) {
       return slot.result = LostResult.of(error);

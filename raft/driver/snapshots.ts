@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { abortable } from "@std/async";
 import type { Clock } from "../../kit/clock.ts";
 import type { RaftEffect, RaftInput } from "../core/contract.ts";
 import type { ClusterConfig, Index, NodeId, SnapshotMeta } from "../core/entry.ts";
@@ -11,6 +12,9 @@ import type { SnapshotMessage } from "../core/message.ts";
 import type { SnapshotDestination } from "../transport/raft_transport.ts";
 import type { Applier, Captured } from "./applier.ts";
 import { Durations } from "../../kit/pure/durations.ts";
+import { exponentialBackoffMs } from "../../kit/pure/backoff.ts";
+import { wordOf } from "../../kit/pure/words.ts";
+import { copyChunks } from "./snapshot_chunks.ts";
 import { watchedRead } from "./watched_read.ts";
 
 /** Options of {@link Snapshots}. */
@@ -19,7 +23,7 @@ export interface SnapshotsOptions {
   readonly clock: Clock;
   readonly store: SnapshotStore;
   readonly log: LogStore;
-  readonly applier: Pick<Applier<never>, "capture" | "position">;
+  readonly applier: Pick<Applier<never>, "capture" | "position" | "waitingRestores">;
   readonly feed: (input: RaftInput) => void;
   readonly send: (
     message: SnapshotMessage,
@@ -50,6 +54,12 @@ export interface SnapshotsOptions {
  * through snapshots forever.
  */
 const MAX_POSTPONED = 8;
+/** While snapshots fail, the multiples of `everyBytes` at which the log takes no more proposals, and no more entries. */
+const [MAX_PROPOSED, MAX_REPLICATED] = [8, 16];
+/** Each has a file, and a stalled state machine restores none. */
+const MAX_WAITING_RESTORES = 2;
+/** The backoff after a failed snapshot, which may have cost as much as one that succeeds. */
+const MIN_RETRY_MS = 1_000;
 
 /**
  * The backoff after a failed transfer, doubled on each failure. The receiver's disk may be full.
@@ -71,8 +81,6 @@ export class Snapshots {
   /** The apply time of the oldest entry after the snapshot in progress. */
   #newerAt: number | undefined;
   #taking: Promise<SnapshotMeta> | undefined;
-  /** Rejects the snapshot in progress without waiting for the state machine or store. */
-  #abortSnapshot: (error: Error) => void = () => {};
   #latest: SnapshotMeta | undefined;
   /** The store's newest snapshot, from a failed read until it is replaced. */
   #unreadable: SnapshotMeta | undefined;
@@ -81,7 +89,11 @@ export class Snapshots {
   readonly #backoffs = new Map<NodeId, { readonly ms: number; readonly until: number }>();
   /** Members that were sent a snapshot and may still be catching up. */
   readonly #catchingUp = new Set<NodeId>();
-  #closed = false;
+  /** Set from a failed snapshot until one succeeds or is received. */
+  #failure:
+    | { readonly text: string; readonly count: number; readonly cancelRetry: () => void }
+    | undefined;
+  readonly #stopped = new AbortController();
   readonly #counts = { taken: 0, received: 0, sent: 0, failed: 0 };
 
   /** @param latest The snapshot recovered at startup. */
@@ -98,6 +110,26 @@ export class Snapshots {
     return this.#latest;
   }
 
+  /** Why the last snapshot failed, unless a later one has succeeded. */
+  get error(): string | undefined {
+    return this.#failure?.text;
+  }
+
+  /** Why the log may not grow by proposals, if it may not. */
+  get refusal(): string | undefined {
+    if (!this.#isFailingAt(MAX_PROPOSED)) return undefined;
+    return `the log cannot be compacted, as snapshots fail with ${this.error}`;
+  }
+
+  /** Whether the log may not grow by a leader's entries either. That leader will send its own snapshot. */
+  get isLogFull(): boolean {
+    return this.#isFailingAt(MAX_REPLICATED);
+  }
+
+  get #closed(): boolean {
+    return this.#stopped.signal.aborted;
+  }
+
   /** See `RaftNodeStats.oldestEntryAgeMs`. */
   get oldestEntryAgeMs(): number {
     return this.#oldestAt === undefined ? 0 : this.#options.clock.now() - this.#oldestAt;
@@ -110,7 +142,7 @@ export class Snapshots {
     this.#newerAt ??= this.#options.clock.now();
     this.#oldestAt ??= this.#newerAt;
     const { everyEntries, everyBytes } = this.#options;
-    if (this.#taking !== undefined || this.#closed) return;
+    if (this.#taking !== undefined || this.#failure !== undefined || this.#closed) return;
     const due = Math.max(this.#entries / everyEntries, this.#bytes / everyBytes);
     if (due < 1 || (due < MAX_POSTPONED && this.#followerNeedsLog())) return;
     this.take().catch(() => {}); // already reported through `failed`
@@ -121,10 +153,8 @@ export class Snapshots {
    * @throws {Error} When storing fails, which is not fatal.
    */
   take(): Promise<SnapshotMeta> {
-    this.#taking ??= new Promise<SnapshotMeta>((resolve, reject) => {
-      this.#abortSnapshot = reject;
-      this.#take().then(resolve, reject);
-    }).finally(() => {
+    // An abort does not wait for the state machine or the store.
+    this.#taking ??= abortable(this.#take(), this.#stopped.signal).finally(() => {
       this.#taking = undefined;
     });
     return this.#taking;
@@ -181,6 +211,9 @@ export class Snapshots {
     if (meta.index <= applier.position.index || store.latest(meta.index)?.id === meta.id) {
       return { type: "held" };
     }
+    if (applier.waitingRestores >= MAX_WAITING_RESTORES) {
+      return { type: "refused", detail: "The state machine has yet to restore earlier snapshots" };
+    }
     return { type: "sink", sink: await store.receive(meta, { leader: from, term }) };
   }
 
@@ -195,6 +228,7 @@ export class Snapshots {
   /** Records a completed restore. */
   restored(meta: SnapshotMeta): void {
     this.#retain(meta);
+    this.#endFailure();
     this.#latest = meta;
     this.#entries = 0;
     this.#bytes = 0;
@@ -215,8 +249,32 @@ export class Snapshots {
 
   /** Stops taking and sending snapshots. */
   close(): void {
-    this.#closed = true;
-    this.#abortSnapshot(new Error("Cannot take a snapshot as the node has stopped"));
+    this.#failure?.cancelRetry();
+    this.#stopped.abort(new Error("Cannot take a snapshot as the node has stopped"));
+  }
+
+  #isFailingAt(multiple: number): boolean {
+    return this.#failure !== undefined && this.#bytes > multiple * this.#options.everyBytes;
+  }
+
+  /** Retries by a timer, since no entry may be applied until a snapshot has succeeded. */
+  #noteFailure(error: unknown): void {
+    const { clock, failed } = this.#options;
+    const count = this.#failure?.count ?? 0;
+    this.#failure?.cancelRetry();
+    const retry = (): void => void this.take().catch(() => {});
+    const delayMs = exponentialBackoffMs(MIN_RETRY_MS, count, MAX_BACKOFF_MS);
+    this.#failure = {
+      text: wordOf(error),
+      count: count + 1,
+      cancelRetry: clock.setTimer(delayMs, retry),
+    };
+    failed("could not take a snapshot", error);
+  }
+
+  #endFailure(): void {
+    this.#failure?.cancelRetry();
+    this.#failure = undefined;
   }
 
   /**
@@ -255,7 +313,7 @@ export class Snapshots {
   }
 
   async #take(): Promise<SnapshotMeta> {
-    const { applier, clock, config: appliedConfig, store, feed, failed, stored } = this.#options;
+    const { applier, clock, config: appliedConfig, store, feed, stored } = this.#options;
     const { captured, meta } = await new Promise<{ captured: Captured; meta: SnapshotMeta }>(
       (resolve) => {
         applier.capture((captured) => {
@@ -270,10 +328,16 @@ export class Snapshots {
         });
       },
     );
-    this.#entries = 0;
-    this.#bytes = 0;
+    const [entries, bytes] = [this.#entries, this.#bytes];
+    const succeeded = (): void => {
+      // A restore may have reset them meanwhile.
+      this.#entries = Math.max(0, this.#entries - entries);
+      this.#bytes = Math.max(0, this.#bytes - bytes);
+      this.#endFailure();
+    };
     if (this.#latest?.index === meta.index && meta !== this.#unreadable) {
       captured.release();
+      succeeded();
       return this.#latest;
     }
     const startedAt = clock.now();
@@ -281,19 +345,22 @@ export class Snapshots {
       const sink = await store.create(meta);
       try {
         await sink.write(captured.head);
-        for await (const chunk of captured.chunks) await sink.write(chunk);
+        const { signal } = this.#stopped;
+        await copyChunks(captured.chunks, (chunk) => sink.write(chunk), { clock, signal });
         captured.release(); // commands need not wait for the sync
         await sink.commit();
       } catch (error) {
+        captured.release(); // the store may hang in this too
         await sink.abort();
         throw error;
       }
     } catch (error) {
       captured.release();
       this.#counts.failed++;
-      if (!this.#closed) failed("could not take a snapshot", error);
+      if (!this.#closed) this.#noteFailure(error);
       throw error;
     }
+    succeeded();
     this.#counts.taken++;
     if (meta.index >= (this.#unreadable?.index ?? 0)) this.#unreadable = undefined;
     this.durations.add(clock.now() - startedAt);

@@ -124,7 +124,8 @@ export interface RaftNodeOptions<Result = unknown> extends SecretOptions {
   /** Maximum bytes of queued proposals; more fail as overloaded. @default {67108864} */
   readonly maxQueuedBytes?: number;
   /**
-   * Maximum bytes appended but not yet applied; further proposals are queued.
+   * Maximum bytes appended but not yet applied; further proposals are queued. A follower with this
+   * many committed bytes waiting for its state machine takes no new entries.
    *
    * @default {67108864}
    */

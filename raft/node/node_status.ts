@@ -41,6 +41,8 @@ export interface RaftNodeStatus {
   readonly appliedIndex: Index;
   /** The newest snapshot. */
   readonly snapshot: SnapshotMeta | undefined;
+  /** Why the last snapshot failed, until one succeeds. The log grows meanwhile. */
+  readonly snapshotError: string | undefined;
   /** The replication progress of the other members. Empty unless this node is the leader. */
   readonly peers: readonly MemberProgress[];
   /** The members that this node last failed to connect to, each with the cause, such as an HTTP status and its remedy. */

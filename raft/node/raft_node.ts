@@ -138,6 +138,7 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
       commitIndex,
       appliedIndex: applier.position.index,
       snapshot: snapshots.latest,
+      snapshotError: snapshots.error,
       peers: progress,
       unreachable: this.#runtime.transport.unreachable,
     });
