@@ -140,6 +140,12 @@ export class Connection {
     if (!this.isClosed) this.#outbox.writeNow();
   }
 
+  /** Calls back once the stream has taken all messages so far. If it closes first, only the close listeners may learn. */
+  afterWrite(callback: () => void): void {
+    this.#flush();
+    this.#outbox.afterWrite(callback);
+  }
+
   /** For {@link Reply}. */
   respond(kind: number, id: number, { method, sent }: MethodState, value: unknown): void {
     if (id === 0 || this.isClosed || this.#isHalted) return;

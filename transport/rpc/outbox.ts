@@ -12,6 +12,9 @@ export class Outbox {
   readonly #failed: (error: unknown) => void;
   #frames: Uint8Array[] = [];
   #connected: Conn | undefined;
+  /** The callbacks that wait for `#frames`, and for the write in progress. */
+  #awaitingFrames: (() => void)[] = [];
+  #awaitingWrite: (() => void)[] = [];
   #isWriting = false;
   #unwrittenBytes = 0;
 
@@ -44,6 +47,12 @@ export class Outbox {
     if (!this.#isWriting) this.#schedule();
   }
 
+  /** Calls back once the stream has taken all bytes so far, and never if it fails first. */
+  afterWrite(callback: () => void): void {
+    if (!this.#isWriting) callback();
+    else (this.#frames.length > 0 ? this.#awaitingFrames : this.#awaitingWrite).push(callback);
+  }
+
   /** Writes without waiting for a microtask, which an exiting process never runs. */
   writeNow(): void {
     if (this.#connected === undefined || this.#frames.length === 0) return;
@@ -65,6 +74,7 @@ export class Outbox {
         const bytes = joined(this.#frames);
         const { length } = bytes;
         this.#frames = [];
+        if (this.#awaitingFrames.length > 0) this.#awaitingWrite = this.#awaitingFrames.splice(0);
         const written = conn.write(bytes);
         if (written !== WRITTEN) {
           return void written.then(() => (this.#count(length), this.#write(conn)), this.#stop);
@@ -79,6 +89,8 @@ export class Outbox {
 
   #count(writtenBytes: number): void {
     if (this.#unwrittenBytes <= MAX_UNWRITTEN_BYTES) this.#unwrittenBytes -= writtenBytes;
+    if (this.#awaitingWrite.length === 0) return;
+    for (const callback of this.#awaitingWrite.splice(0)) callback();
   }
 
   readonly #stop = (error: unknown): void => {

@@ -133,7 +133,7 @@ describe("a channel under failures", () => {
   it("reports a crash of a publisher that never reached the subscriber", async () => {
     const { world, members: [a, b] } = await clusterOf("abc");
     const { heard } = await listen(a);
-    await news(b).publish("held");
+    news(b).publish("held").catch(() => {});
     world.crash("b");
     await world.advance(6_000);
     assertEquals(heard, [GAP]);

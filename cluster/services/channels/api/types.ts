@@ -21,8 +21,8 @@ export interface Channel<T> {
   /** The name, which refers to the same channel on every member. */
   readonly name: string;
   /**
-   * Sends a message to all subscribers, including this member's. Resolves once it is handed to the
-   * network, which does not mean that it has arrived. Waits up to 1 s for a member that lags.
+   * Sends a message to all subscribers, including this member's. Resolves once it is handed to the sockets of
+   * the connected members, so the process may exit. That does not mean that it has arrived. Waits up to 1 s for a member that lags.
    *
    * @param message JSON data, `Uint8Array`, `Buffer`, `Date`, `Map`, `Set` or `bigint`: at most 4 MiB as JSON.
    * A class instance arrives as the result of its `toJSON()`, or else as a plain object.

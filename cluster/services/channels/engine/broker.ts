@@ -157,10 +157,13 @@ export class Broker {
     }
     this.#mesh.send(turn.messages);
     this.subscribers.deliver(turn.messages);
-    const isCongested = () => this.#mesh.peers.some(({ outbound }) => outbound?.isCongested);
-    if (!isCongested()) return turn.resolve();
-    this.#waitBriefly(isCongested).then(() => {
-      for (const { outbound } of this.#mesh.peers) outbound?.stopWaiting();
+    const sequence = this.#lastSequence;
+    const isDelayed = () => this.#mesh.peers.some((peer) => peer.delays(sequence));
+    if (!isDelayed()) return turn.resolve();
+    this.#waitBriefly(isDelayed).then((isOverdue) => {
+      if (isOverdue) {
+        for (const { outbound } of this.#mesh.peers) outbound?.stopWaiting(sequence);
+      }
       turn.resolve();
     }).catch(this.#fail);
   }
@@ -177,12 +180,16 @@ export class Broker {
     await this.#waitBriefly(() => this.#mesh.peers.some(({ outbound }) => outbound));
   }
 
-  /** Waits while a condition holds, but not beyond {@link MAX_DELAY_MS} or the member's end. */
-  async #waitBriefly(condition: () => boolean): Promise<void> {
-    const timeout = new AbortController();
-    const cancel = this.#context.clock.setTimer(MAX_DELAY_MS, () => timeout.abort());
-    await until(this.#watchers, () => !condition(), "wait", timeout.signal).catch(() => {});
+  /** Waits while a condition holds, but not beyond the member's end. Resolves to whether {@link MAX_DELAY_MS} has passed. */
+  async #waitBriefly(condition: () => boolean): Promise<boolean> {
+    let isOverdue = false;
+    const cancel = this.#context.clock.setTimer(MAX_DELAY_MS, () => {
+      isOverdue = true;
+      this.#watchers.changedSoon();
+    });
+    await until(this.#watchers, () => isOverdue || !condition(), "wait", undefined).catch(() => {});
     cancel();
+    return isOverdue;
   }
 
   #close(): void {

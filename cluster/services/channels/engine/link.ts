@@ -15,11 +15,11 @@ export class Link {
   readonly connection: Connection;
   /** Ticks since the other end was last heard. */
   quietTicks: number = 0;
-  readonly #onResponse: () => void;
+  protected readonly onProgress: () => void;
 
-  constructor(connection: Connection, onResponse: () => void) {
+  constructor(connection: Connection, onProgress: () => void) {
     this.connection = connection;
-    this.#onResponse = onResponse;
+    this.onProgress = onProgress;
     connection.isPinned = true;
   }
 
@@ -37,7 +37,7 @@ export class Link {
       resolve: (response) => {
         this.quietTicks = 0;
         then(response);
-        this.#onResponse();
+        this.onProgress();
       },
       reject: (error) => this.connection.close(error),
     });
@@ -67,6 +67,11 @@ export class OutboundLink extends Link {
   #bytesSinceAckRequest = 0;
   #isLagging = false;
   #isEnding = false;
+  /** The sequence numbers of the last message for the peer, and of the last that its socket has taken. */
+  #lastSequence = 0;
+  #writtenSequence = 0;
+  /** Set while publishers do not wait for the socket, which has been too slow. */
+  #isStalled = false;
 
   get isEstablished(): boolean {
     return this.#held === undefined;
@@ -74,12 +79,22 @@ export class OutboundLink extends Link {
 
   /** Whether publishers should wait for the peer. */
   get isCongested(): boolean {
-    return this.#backlogBytes > CONGESTED_BYTES && !this.#isLagging;
+    return this.#backlogBytes > CONGESTED_BYTES && this.#isAwaited;
+  }
+
+  /** Whether publishers should wait, as a message up to this sequence number has not reached the socket. */
+  isWriting(sequence: number): boolean {
+    return this.#writtenSequence < Math.min(sequence, this.#lastSequence) && this.#isAwaited;
+  }
+
+  get #isAwaited(): boolean {
+    return !this.#isLagging && !this.#isStalled;
   }
 
   /** Lets publishers go on, until the peer has caught up. */
-  stopWaiting(): void {
+  stopWaiting(sequence: number): void {
     this.#isLagging ||= this.isCongested;
+    this.#isStalled ||= this.isWriting(sequence);
   }
 
   open(hello: Hello): void {
@@ -90,6 +105,7 @@ export class OutboundLink extends Link {
       this.#isLagging = false;
       this.update(counts);
       this.send(held);
+      this.#watchWrite();
       if (this.#isEnding) this.end();
     });
   }
@@ -108,15 +124,18 @@ export class OutboundLink extends Link {
     if (this.counts.size === 0) return;
     let batch: Message[] = [];
     let bytes = 0;
+    const before = this.#lastSequence;
     for (const message of messages) {
       if (!this.counts.has(message.channel)) continue;
       batch.push(message);
+      this.#lastSequence = Math.max(this.#lastSequence, message.sequence!);
       if ((bytes += sizeOf(message.text)) < BATCH_BYTES) continue;
       this.#sendBatch(batch, bytes);
       batch = [];
       bytes = 0;
     }
     if (batch.length > 0) this.#sendBatch(batch, bytes);
+    if (this.#lastSequence > before) this.#watchWrite();
   }
 
   /** Asks the peer to confirm that it has received everything so far. */
@@ -139,9 +158,19 @@ export class OutboundLink extends Link {
   #hold(held: Message[], messages: readonly Message[]): void {
     for (const message of messages) {
       held.push(message);
+      this.#lastSequence = message.sequence!;
       this.#backlogBytes += sizeOf(message.text);
     }
     if (this.#backlogBytes > MAX_BACKLOG_BYTES) this.connection.close();
+  }
+
+  #watchWrite(): void {
+    const sequence = this.#lastSequence;
+    this.connection.afterWrite(() => {
+      this.#writtenSequence = sequence;
+      if (sequence === this.#lastSequence) this.#isStalled = false;
+      this.onProgress();
+    });
   }
 
   #sendBatch(batch: readonly Message[], bytes: number): void {

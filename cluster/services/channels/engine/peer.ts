@@ -38,6 +38,14 @@ export class Peer {
     return this.#status === "expected" && this.outbound?.isEstablished === false;
   }
 
+  /** Whether a publisher must wait with the messages up to this sequence number. It awaits no redial of a failed peer. */
+  delays(sequence: number): boolean {
+    const { outbound } = this;
+    if (outbound === undefined) return false;
+    return outbound.isCongested ||
+      ((outbound.isEstablished || this.isConnecting) && outbound.isWriting(sequence));
+  }
+
   /** Whether a subscription of this version must still wait for it. If it is not waited for, its next hello reports the gap. */
   isBehind(version: number): boolean {
     if (this.inbound !== undefined) return this.inbound.version < version;
