@@ -157,9 +157,14 @@ class Submission implements Windowed {
   }
 
   start(): Promise<unknown> {
-    if (this.#signal?.aborted) this.#pending.fail("overloaded");
-    else this.#route.submit(this.#pending);
-    return this.#pending.promise;
+    const pending = this.#pending, signal = this.#signal;
+    const freed = signal === undefined ? pending.promise : new Promise<void>((resolve) => {
+      pending.onCredit = resolve;
+      pending.promise.then(() => resolve(), () => resolve());
+    });
+    if (signal?.aborted) pending.fail("overloaded");
+    else this.#route.submit(pending);
+    return freed;
   }
 
   refuse(): void {

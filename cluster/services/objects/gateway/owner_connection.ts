@@ -96,6 +96,9 @@ export class OwnerConnection implements Receiver {
       case "leaving":
       case "released":
         return this.#gateway.routes.get(message.partition)?.receive(message, this);
+      case "credit":
+        this.pending.get(message.id)?.onCredit?.();
+        return this.bodies.receive(message);
       default:
         return this.bodies.receive(message);
     }

@@ -37,6 +37,8 @@ export abstract class PendingRequest<T = unknown> {
   /** Whether it may run twice. */
   isIdempotent: boolean = false;
   mayHaveRun: boolean = false;
+  /** Frees a new socket's place in its window, once its `open` waits and has sent nothing. */
+  onCredit: (() => void) | undefined;
   readonly #settle: { resolve(value: T | PromiseLike<T>): void; reject(error: unknown): void };
 
   constructor(target: Target) {

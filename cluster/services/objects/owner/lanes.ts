@@ -5,7 +5,7 @@
  * @module
  */
 import { Queue } from "../../../../kit/pure/queue.ts";
-import { HistorySize, OPENING_BYTES } from "../history_size.ts";
+import { HistorySize } from "../history_size.ts";
 import { MAX_REQUESTS, REQUEST_TIMEOUT_MS } from "../limits.ts";
 import { type Lane, LANES, type ObjectEvent, type QueuedEvent } from "./event.ts";
 
@@ -24,6 +24,8 @@ export class Lanes {
   readonly #waiting: Partial<Record<Lane, Queue<QueuedEvent>>> = {};
   /** When each began, the oldest first. What they will send is not counted yet. */
   readonly #runningOpens = new Map<ObjectEvent, number>();
+  /** Those of them that wait, and have sent nothing. */
+  readonly #waitingOpens = new Set<ObjectEvent>();
   readonly #history = new HistorySize();
   #turn = 0;
   size: number = 0;
@@ -80,9 +82,14 @@ export class Lanes {
     this.#runningOpens.set(event, nowMs);
   }
 
+  openWaits(event: ObjectEvent): void {
+    if (this.#runningOpens.has(event)) this.#waitingOpens.add(event);
+  }
+
   /** @param sentBytes Unknown if the socket was not accepted. */
   openEnded(event: ObjectEvent, sentBytes: number | undefined): void {
     this.#runningOpens.delete(event);
+    this.#waitingOpens.delete(event);
     if (sentBytes !== undefined) this.#history.record(sentBytes);
   }
 
@@ -94,9 +101,9 @@ export class Lanes {
     // One that hangs would keep its place forever.
     for (const [event, sinceMs] of this.#runningOpens) {
       if (nowMs - sinceMs < REQUEST_TIMEOUT_MS) break;
-      this.#runningOpens.delete(event);
+      this.openEnded(event, undefined);
     }
-    const limit = Math.min(MAX_RUNNING_OPENS, this.#history.countIn(OPENING_BYTES));
+    const limit = Math.min(MAX_RUNNING_OPENS, this.#history.maxOpens(this.#waitingOpens.size));
     return !hasMuchUnsent && this.waitingCloses === 0 && this.#runningOpens.size < limit;
   }
 }

@@ -9,6 +9,7 @@ import { inSpan } from "../../../../kit/tracing.ts";
 import { headersOf, listOf } from "../../../../transport/server/headers.ts";
 import { MAX_HOP_MS } from "../chain.ts";
 import { type Failure, labelOf, unknownMethodMessage } from "../failures.ts";
+import { WAITING_AFTER_MS } from "../history_size.ts";
 import { REQUEST_TIMEOUT_MS } from "../limits.ts";
 import { callRule, decodeOptional, encodeOptional } from "../values.ts";
 import { type Channel, CREDIT_BYTES } from "../wire/bodies.ts";
@@ -258,6 +259,7 @@ class OpenEvent extends RequestEvent<Message<"open">> implements ObjectEvent {
   readonly #slotOf: () => SocketSlot;
   #slot: SocketSlot | undefined;
   #socket: OwnedSocket | undefined;
+  #cancelWait: (() => void) | undefined;
 
   constructor(gateway: RequestOrigin, request: Message<"open">, slotOf: () => SocketSlot) {
     super(gateway, request);
@@ -272,10 +274,23 @@ class OpenEvent extends RequestEvent<Message<"open">> implements ObjectEvent {
     slot.lanes.openStarted(this, this.services.clock.now());
     this.#socket = new OwnedSocket(slot, this.gateway, { ...this.request, data: "" });
     const handle = this.#socket.handleFor(activation);
-    return handlers.open?.(handle, new Request(url, { headers: headersOf(headers) }));
+    const result = handlers.open?.(handle, new Request(url, { headers: headersOf(headers) }));
+    if (isPromise(result)) {
+      this.#cancelWait = this.services.clock.setTimer(WAITING_AFTER_MS, () => this.#waits());
+    }
+    return result;
+  }
+
+  /** Lets the next `open` start, here and at the gateway. A gateway of 0.9.0 ignores this credit. */
+  #waits(): void {
+    if (this.#socket!.sentBytes > 0) return;
+    this.#slot!.lanes.openWaits(this);
+    this.#slot!.onRoom();
+    this.gateway.link.send({ type: "credit", id: this.request.id, bytes: 0 });
   }
 
   returned(): void {
+    this.#cancelWait?.();
     this.#slot?.lanes.openEnded(this, this.#socket!.sentBytes);
     this.#socket?.syncData();
   }
@@ -295,6 +310,7 @@ class OpenEvent extends RequestEvent<Message<"open">> implements ObjectEvent {
   }
 
   protected override fail(message: Message): void {
+    this.#cancelWait?.();
     this.#slot?.lanes.openEnded(this, undefined);
     this.#socket?.detach();
     super.fail(message);

@@ -103,7 +103,9 @@ describe("a storm of sockets", () => {
   const LINES = 10, LINE_LENGTH = 100_000;
 
   /** A room whose sockets each get a history of their own. */
-  async function room({ members = 3, isAsync = false, writes = false, memoryMib = 4_096 } = {}) {
+  async function room(
+    { members = 3, isAsync = false, checkMs = 20, writes = false, memoryMib = 4_096 } = {},
+  ) {
     const seen = { opens: 0, running: 0, peakOpens: 0, peakUnsent: 0, events: [] };
     const env = await new TestCluster(({ sockets, storage }, { sleep }) => {
       const send = (socket, count) => {
@@ -116,7 +118,7 @@ describe("a storm of sockets", () => {
         async open(socket, { url }) {
           if (url.endsWith("/quiet")) return;
           seen.peakOpens = Math.max(seen.peakOpens, ++seen.running);
-          if (isAsync) await sleep(20);
+          if (isAsync) await sleep(checkMs);
           seen.running--;
           send(socket, LINES);
         },
@@ -161,6 +163,42 @@ describe("a storm of sockets", () => {
       assertEquals(env.owner.host.owner.services.unsentBytes, 0);
     });
   }
+
+  it("keeps its memory bounded if each open first waits for a slow check", async () => {
+    const { env, seen } = await room({ isAsync: true, checkMs: 2_000 });
+    await counting().connect(env.k);
+    const clients = await Promise.all(range(400).map(() => counting().connect(env.k)));
+    await env.advance(1_000);
+    assert(clients.every(({ count, isOpen }) => count === LINES && isOpen));
+    assertEquals(seen.peakOpens, Math.floor(3 * OPENING_BYTES / (LINES * LINE_LENGTH)));
+  });
+
+  it("starts a match whose opens wait for each other", async () => {
+    const full = Promise.withResolvers();
+    let players = 0;
+    const env = await new TestCluster(() => ({
+      open: () => (++players === 40 && full.resolve(), full.promise),
+    })).start();
+    const { nowMs } = env;
+    const clients = await Promise.all(range(40).map(() => new Client().connect(env.k)));
+    assert(clients.every(({ isOpen }) => isOpen) && env.nowMs - nowMs < 1_000);
+  });
+
+  it("runs 256 opens that send nothing, so refused clients hardly delay a valid one", async () => {
+    let [running, peak] = [0, 0];
+    const env = await new TestCluster((_, { sleep }) => ({
+      async open(_, { url }) {
+        peak = Math.max(peak, ++running);
+        await sleep(2_000);
+        running--;
+        if (!url.endsWith("/valid")) throw new Error("the token has expired");
+      },
+    })).start();
+    const { nowMs } = env, refused = range(300).map(() => new Client().connect(env.k));
+    assert((await new Client().connect(env.k, "valid")).isOpen);
+    assertEquals([peak, env.nowMs - nowMs < 4_500], [256, true]);
+    await Promise.all(refused);
+  });
 
   it("lets a fast client pass slow ones, while those fit a sixteenth of the memory", async () => {
     const { env, seen } = await room({ memoryMib: 16 * 200 });
