@@ -135,16 +135,16 @@ describe("handlers that become due together", () => {
   it("do not start under a lease that an earlier handler has outlasted", async () => {
     const machines = await Machines.with("abc");
     const { cluster, sim } = machines.of("a");
-    const held = [];
+    const [held, failures] = [[], []];
     const keys = each(String).filter((key) => cluster.partition(key) === cluster.partition("0"));
     for (const key of keys.slice(0, 2)) {
       exclusive(cluster, key, () => {
         held.push(machines.of("a").strategy.holdsLease);
         if (held.length === 1) sim.work(4_000);
-      });
+      }).catch(({ reason }) => failures.push(reason));
     }
     await machines.within(15_000, () => held.length === 2);
-    assertEquals(held, [true, true]);
+    assertEquals([held, failures], [[true, true], ["gone"]]);
     assertMatch(
       machines.of("a").log.join("\n"),
       /lease has expired, as its event loop was blocked/,
@@ -196,7 +196,7 @@ describe("members that block for 300 ms in every turn", () => {
     const survivors = machines.all.filter((one) => one !== controller);
     let [isBlocking, lost, writes] = [true, 0, 0];
     for (const { cluster } of survivors) {
-      exclusive(cluster, cluster.self.name, ({ signal }) => untilAborted(signal)).finally(() =>
+      exclusive(cluster, cluster.self.name, ({ signal }) => untilAborted(signal)).catch(() =>
         lost++
       );
     }

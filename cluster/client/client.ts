@@ -168,7 +168,8 @@ export interface ClusterClient extends AsyncDisposable {
    * ```
    *
    * @param name 1 to 512 characters.
-   * @returns What `work` returns, also if the lock was lost; rejects with what it throws.
+   * @returns What `work` returns; rejects with what it throws.
+   * @throws {ClusterError} `gone`, with the outcome `unknown`: the lock was lost while `work` ran, and the error's `result` is what that returned.
    * @throws {ClusterError} `work` did not run. `noMajority`: no place in the queue was stored for 30 s.
    * `overloaded`: this client has 1,000 calls, or clients have 10,000 in the partition. `full`.
    * @throws {TypeError | RangeError} Without `secret`, or when an argument is wrong.

@@ -25,6 +25,8 @@ export class ClusterError extends Error {
   readonly outcome: "not-done" | "unknown";
   /** Machine-readable cause. Later releases may add reasons. */
   readonly reason: ClusterFailure;
+  /** What the work of `exclusive()` returned, if its lock was lost meanwhile. */
+  declare readonly result?: unknown;
 
   /** Creates the error. */
   constructor(

@@ -146,7 +146,10 @@ async function startCluster(): Promise<Subject> {
           const fromMs = Date.now();
           await delay(30);
           return { token, fromMs, toMs: Date.now(), aborted: signal.aborted };
-        }, { signal: AbortSignal.timeout(30_000) }),
+        }, { signal: AbortSignal.timeout(30_000) }).catch((error) => {
+          if (error.result === undefined) throw error;
+          return { ...error.result as Hold, aborted: true };
+        }),
     },
   };
 }

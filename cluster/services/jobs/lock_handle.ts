@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { ClusterError } from "../../coordination/errors.ts";
 import type { Held, HeldLock } from "../../coordination/leaderships.ts";
 import type { CallOptions } from "../../../kit/calls.ts";
 import { assertBoolean, assertFunction } from "../../../kit/pure/arguments.ts";
@@ -37,8 +38,10 @@ export interface TicketSource<Options> {
 /** A ticket that has been granted its lock. */
 export interface GrantedTicket {
   readonly held: Held;
-  /** Whether the lock was lost on its way to user code. */
+  /** Whether another caller may have had the lock since the grant. A shutdown alone does not cause that. */
   isLost(): boolean;
+  /** Whether its call was stopped on its way to user code. */
+  isCancelled?(): boolean;
   /** Notes that its holder heeds `closing`. */
   heedClosing?(): void;
   /** Aborts the signal and frees the lock. It is called once, and never rejects. */
@@ -67,7 +70,9 @@ export class LockHandle<Options extends LockOptions> {
     return await this.#withTicket(name, options, async (ticket) => {
       const { lock, release } = this.#lockOf(ticket);
       try {
-        return await work(Object.freeze(lock));
+        const result = await work(Object.freeze(lock));
+        if (ticket.isLost()) throw lostDuringWork(name, result);
+        return result;
       } finally {
         await release();
       }
@@ -130,10 +135,23 @@ export class LockHandle<Options extends LockOptions> {
       signal?.throwIfAborted();
       const ticket = await this.#source.take(name, options);
       if (ticket === undefined) return undefined;
-      if (!signal?.aborted && !ticket.isLost()) return await use(ticket);
+      const isCancelled = signal?.aborted || ticket.isCancelled?.();
+      if (!isCancelled && !ticket.isLost()) return await use(ticket);
       void ticket.release();
     }
   }
+}
+
+function lostDuringWork(name: string, result: unknown): ClusterError {
+  const error = new ClusterError(
+    "gone",
+    `The lock ${
+      JSON.stringify(name)
+    } was lost before its work ended, so another holder may have run meanwhile: check the work's effects. The error's 'result' is what it returned`,
+    { outcome: "unknown" },
+  );
+  // It is not enumerable, so that a log of the error does not show the user's data.
+  return Object.defineProperty(error, "result", { value: result });
 }
 
 function acquiredLockOf(lock: HeldLock, free: GrantedTicket["release"]): AcquiredLock {

@@ -21,7 +21,7 @@ export interface ExclusiveOptions extends CallOptions {
 
 /**
  * Runs `work` under the cluster-wide lock of this name. Callers acquire it in arrival order. The lock ends when `work` does, or when this
- * member loses its lease: then `lock.signal` aborts and a warning is logged. It is not reentrant: a nested call waits forever,
+ * member loses its lease: then `lock.signal` aborts, and the call rejects once `work` has ended. It is not reentrant: a nested call waits forever,
  * with a warning after 5 s. `work` runs in the async context of the caller. `close()` aborts `lock.closing`, and waits for work in progress.
  *
  * @example Usage
@@ -47,6 +47,7 @@ export interface ExclusiveOptions extends CallOptions {
  * @param name 1 to 512 characters.
  * @param options `signal` ends the waiting, not work that has begun.
  * @returns What `work` returns; rejects with what it throws.
+ * @throws {ClusterError} `gone`, with the outcome `unknown`: the lock was lost while `work` ran, and the error's `result` is what that returned.
  * @throws {ClusterError} `work` did not run. `noMajority`: no place in the queue was stored for 30 s. `overloaded`: 10,000 calls of this
  * member wait. `full`: a member is at its storage limit. `noAgreement` with `gossip()`.
  * @throws {TypeError} When an argument is wrong.

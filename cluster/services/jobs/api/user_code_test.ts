@@ -1,5 +1,5 @@
 // @ts-nocheck: test code
-import { assert, assertEquals } from "@std/assert";
+import { assert, assertEquals, assertRejects } from "@std/assert";
 import { AsyncLocalStorage } from "node:async_hooks";
 import { describe, it } from "node:test";
 import { isThreaded } from "../../../../tests/support/mode.ts";
@@ -70,24 +70,30 @@ describe("user code in jobs, locks and elect()", () => {
     assertEquals(members.namesLogged("for a lock"), ["nested", "remote"]);
   });
 
-  it("a lost lock is logged, even if the work ends before any timer fires", SLOW, async () => {
-    const members = await Members.of("abc", 1);
-    const [a, b] = members.around("x");
-    await members.finish(exclusive(b, "kept", () => {}));
-    const { strategy } = engineInternalsOf(a, "test").running("test");
-    const expire = () =>
-      Object.defineProperty(strategy, "holdsLease", { value: false, configurable: true });
-    await members.finish(
-      exclusive(a, "blocked", expire).then(() => isThreaded() && elapse(a, 0)).then(() =>
-        Reflect.deleteProperty(strategy, "holdsLease")
-      ),
-    );
-    const work = exclusive(b, "paused", () => elapse(b, 12_000).then(() => "result"));
-    await members.world.advance(500);
-    members.world.pause(b.self.name, 10_000);
-    assertEquals(await members.finish(work), "result");
-    assertEquals(members.namesLogged("lock was lost"), ["blocked", "paused"]);
-  });
+  it(
+    "a lost lock is logged and fails its call, even if the work ends before any timer fires",
+    SLOW,
+    async () => {
+      const members = await Members.of("abc", 1);
+      const [a, b] = members.around("x");
+      await members.finish(exclusive(b, "kept", () => {}));
+      const { strategy } = engineInternalsOf(a, "test").running("test");
+      const expire = () =>
+        Object.defineProperty(strategy, "holdsLease", { value: false, configurable: true });
+      await members.finish(
+        assertRejects(() => exclusive(a, "blocked", expire), Error, "was lost").then(() =>
+          isThreaded() && elapse(a, 0)
+        ).then(() => Reflect.deleteProperty(strategy, "holdsLease")),
+      );
+      const work = assertRejects(() =>
+        exclusive(b, "paused", () => elapse(b, 12_000).then(() => "result"))
+      );
+      await members.world.advance(500);
+      members.world.pause(b.self.name, 10_000);
+      assertEquals((await members.finish(work)).result, "result");
+      assertEquals(members.namesLogged("lock was lost"), ["blocked", "paused"]);
+    },
+  );
 
   it("errors of abort listeners are logged", SLOW, async () => {
     const members = await Members.of("a", 1);

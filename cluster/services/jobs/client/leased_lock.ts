@@ -123,9 +123,9 @@ export class LeasedLock {
     }
   }
 
-  /** Whether its lease has ended. The signal shows that only after a timer, which a blocked thread delays. */
-  get isExpired(): boolean {
-    return this.#remainingMs() <= 0;
+  /** Whether its lease has ended. The signal shows an expiry only after a timer, which a blocked thread delays. */
+  get isLost(): boolean {
+    return this.#abort.reason instanceof ClusterError || this.#remainingMs() <= 0;
   }
 
   /** Aborts the signal of a held lock, and stops renewing it. */
@@ -140,7 +140,7 @@ export class LeasedLock {
   /** Deletes the ticket. It tries until `stopped` aborts, at most for a lease. Never rejects. */
   async release(stopped: AbortSignal): Promise<void> {
     this.placed.resolve();
-    if (this.isExpired) this.lose(leaseExpired());
+    if (this.isLost) this.lose(leaseExpired());
     this.#cancelCheck?.();
     this.#abort.abort(new ClusterError("gone", "The work has ended"));
     const { clock } = this.#environment;

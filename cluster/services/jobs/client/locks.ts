@@ -70,7 +70,8 @@ export class ClientLocks implements TicketSource<ClientExclusiveOptions> {
         held,
         release,
         heedClosing: () => void (call.heedsClosing = true),
-        isLost: () => waiting.signal.aborted || lock.isExpired,
+        isLost: () => lock.isLost,
+        isCancelled: () => waiting.signal.aborted,
       };
     } catch (error) {
       void end();

@@ -349,7 +349,8 @@ describe("a client's lock", SLOW, () => {
       let isRunning = true;
       const callers = [...clients, memberOf(stays)].map(async ({ take, link }) => {
         while (isRunning) {
-          await take(work, { ifAvailable: random(5) === 0, ...link && { leaseMs: 3_000 } });
+          await take(work, { ifAvailable: random(5) === 0, ...link && { leaseMs: 3_000 } })
+            .catch((error) => assertEquals([error.reason, error.outcome], ["gone", "unknown"]));
           await pause(clock, 50);
         }
       });
