@@ -148,7 +148,9 @@ export class Entries<V> {
 
   async clear(prefix = ""): Promise<void> {
     if (prefix.length <= KEPT_LENGTH) {
-      await this.#calls.runLong((store, signal) => store.clear({ prefix, signal }));
+      await this.#calls.runLong((store, signal) =>
+        store.clear(prefix === "" ? { signal } : { prefix, signal })
+      );
     } else for await (const [key] of this.list(prefix)) await this.delete(key);
   }
 }

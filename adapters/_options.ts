@@ -11,7 +11,7 @@ import { assertOptions, assertRange } from "../kit/pure/arguments.ts";
 
 /** Options of every adapter on the store. */
 export interface AdapterOptions extends Pick<StoreOptions, "evict" | "maxBytes" | "persist"> {
-  /** The name of the store that holds the entries. Adapters with the same name share them. */
+  /** The name of the store that holds the entries. Adapters with the same name share them, and throw a `TypeError` if they disagree on `evict`. */
   readonly name?: string;
   /**
    * How long a call may wait, also for a pending join, in ms. It then fails with the `ClusterError`

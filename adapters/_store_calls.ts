@@ -14,7 +14,11 @@ import { systemClock } from "../kit/clock.ts";
 import { detached } from "../kit/context.ts";
 import { LogThrottle } from "../kit/logger.ts";
 import { Queue } from "../kit/pure/queue.ts";
-import { Deadlines } from "./_deadlines.ts";
+import { checkPolicy } from "../cluster/store/caller/arguments.ts";
+import { timedOut } from "../cluster/store/call_timeout.ts";
+import { Deadlines } from "../cluster/store/deadlines.ts";
+import { CUT_OFF_TIMEOUT_MS, failoverMs } from "../cluster/store/outages.ts";
+import { evictionCheck } from "./_evictions.ts";
 import type { AdapterHost, ReadyHost } from "./_host.ts";
 import type { AdapterOptions } from "./_options.ts";
 import type { Caller, Engine } from "../cluster/coordination/engine.ts";
@@ -23,13 +27,7 @@ import type { ComponentKey } from "../cluster/coordination/components.ts";
 const CUT_OFF_TIME: ComponentKey<() => number> = { name: "cut-off time" };
 
 const MAX_WAITING_CALLS = 10_000;
-/** With a short lease, an election on busy machines can outlast two leases. */
-const MIN_FAILOVER_MS = 5_000;
-/** Not 0, since a member without a majority may still reach a key's leader. */
-const CUT_OFF_TIMEOUT_MS = 50;
 const SAMPLE_INTERVAL_MS = 500;
-/** Timeouts that are further apart than this are unrelated. */
-const TIMEOUT_SERIES_GAP_MS = 10_000;
 
 type Work<V, T> = (store: ClientStore<V>, signal: AbortSignal) => Promise<T>;
 
@@ -46,16 +44,15 @@ export class StoreCalls<V> {
   #context: Caller | undefined;
   #deadlines: Deadlines;
   #longDeadlines: Deadlines;
-  #firstTimeoutMs = -Infinity;
-  #lastTimeoutMs = -Infinity;
 
   /** @throws {TypeError | RangeError} When a member or client is given, and the store cannot be opened. */
   constructor(
     cluster: AdapterHost,
     action: string,
     defaultName: (host: ReadyHost) => string,
-    { name, evict, maxBytes, persist, timeoutMs }: AdapterOptions,
+    options: AdapterOptions,
   ) {
+    const { name, evict, maxBytes, persist, timeoutMs } = options;
     this.#timeoutMs = timeoutMs;
     const joinTimeoutMs = timeoutMs ?? CALL_TIMEOUT_MS;
     this.#deadlines = this.#longDeadlines = systemDeadlines(joinTimeoutMs, () => {
@@ -64,9 +61,12 @@ export class StoreCalls<V> {
       return `A call that waited for createClient() or Cluster.join() timed out after ${joinTimeoutMs} ms: ${why}`;
     });
     const policy = { evict, maxBytes, persist } as StoreOptions;
+    const checkEviction = evictionCheck(action, options);
     this.#resolver = new HostResolver(cluster, action, {
       attach: (host, { onStart }) => {
         this.#name = name === undefined ? defaultName(host) : name;
+        checkPolicy(policy);
+        checkEviction(host, this.#name);
         this.#member = "self" in host ? host : undefined;
         this.#store = host.store<V>(this.#name, policy);
         onStart((context) => this.#attach(context));
@@ -173,9 +173,9 @@ export class StoreCalls<V> {
     const cutOffMs = context.components.get(CUT_OFF_TIME, () => trackCutOff(context));
     const deadlines = (timeoutMs: number): Deadlines =>
       new Deadlines(context.clock, timeoutMs, (waitedMs) => {
-        const isCutOff = cutOffMs() > failoverMs(context);
+        const isCutOff = cutOffMs() > failoverMs(context.local);
         if (waitedMs < Math.min(timeoutMs, isCutOff ? CUT_OFF_TIMEOUT_MS : Infinity)) return;
-        if (!isCutOff) return this.#timedOut(context);
+        if (!isCutOff) return timedOut(context, `the store "${this.#name}"`, timeoutMs);
         const seconds = Math.round(cutOffMs() / 1_000);
         return new ClusterError(
           "noMajority",
@@ -187,28 +187,6 @@ export class StoreCalls<V> {
     this.#deadlines = deadlines(this.#timeoutMs ?? Infinity);
     this.#longDeadlines = deadlines(Infinity);
   }
-
-  #timeoutMessage(): string {
-    return `A call to the store "${this.#name}" timed out after ${this.#timeoutMs} ms: check the members' load and connections, or raise the adapter's 'timeoutMs'`;
-  }
-
-  /** The store sees only an abort, so timeouts that outlast a failover are reported to health here. */
-  #timedOut(context: Caller): ClusterError {
-    const nowMs = context.clock.now();
-    if (nowMs - this.#lastTimeoutMs > TIMEOUT_SERIES_GAP_MS + this.#timeoutMs!) {
-      this.#firstTimeoutMs = nowMs;
-    }
-    this.#lastTimeoutMs = nowMs;
-    const message = this.#timeoutMessage();
-    if (nowMs - this.#firstTimeoutMs > failoverMs(context)) {
-      context.monitor.raise("adapter timeouts", message);
-    }
-    return new ClusterError("timeout", message, { outcome: "unknown" });
-  }
-}
-
-function failoverMs({ local }: Caller): number {
-  return Math.max(MIN_FAILOVER_MS, local.failoverMs);
 }
 
 function systemDeadlines(timeoutMs: number, message: () => string): Deadlines {

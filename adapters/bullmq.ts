@@ -10,7 +10,7 @@ import { Backend } from "../cluster/services/bullmq/api/backend.ts";
 import { Channels } from "../cluster/services/bullmq/api/connection.ts";
 import { assertSupportedVersion } from "../cluster/services/bullmq/api/errors.ts";
 import { linkTo } from "../cluster/services/bullmq/api/link.ts";
-import { warnIgnored } from "../kit/ignored_options.ts";
+import { assertNoOptions } from "../kit/pure/arguments.ts";
 
 export {
   copyFromRedis,
@@ -60,7 +60,7 @@ type BackendFactory = LibraryFactory;
  * @throws {ClusterError} `noAgreement` with `gossip()`.
  */
 export function bullmqBackend(host: BullmqHost): BackendFactory {
-  warnIgnored("bullmqBackend", arguments[1]);
+  assertNoOptions("create a BullMQ backend", arguments[1]);
   assertSupportedVersion();
   const channels = new Channels(linkTo(host), typeof host === "function");
   // BullMQ calls the factory as a method of the object under construction.

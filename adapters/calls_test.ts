@@ -4,6 +4,7 @@ import { describe, it } from "node:test";
 import { promisify } from "node:util";
 import { ClusterError } from "../cluster/mod.ts";
 import { clusterOf, range } from "../cluster/store/_harness.ts";
+import { isCache } from "../cluster/store/outages.ts";
 import { runtimeOf } from "../cluster/store/wal/_harness.ts";
 import { StoreCalls } from "./_store_calls.ts";
 import { secondaryStorage } from "./better-auth.ts";
@@ -117,6 +118,20 @@ describe("adapters on a member with a majority", () => {
       reported.push(String(a.health.reasons).includes('"slow" timed out'));
     }
     assertEquals(reported, [false, false, false, true]);
+  });
+});
+
+describe("adapters that share a store", () => {
+  it("must agree on evict, in either order, and the refused one changes no policy", async () => {
+    const { members: [a] } = await clusterOf("a");
+    await keyvStore(a).set("revoked", "1");
+    keyvStore(a, { evict: "none" });
+    assertThrows(() => keyvStore(a, { evict: "lru" }), TypeError, 'set evict: "none"');
+    await assertRejects(() => keyvStore(() => a, { evict: "lru" }).get("k"), TypeError, "'name'");
+    await keyvStore(a).set("revoked", "2");
+    assert(!isCache(runtimeOf(a), "keyv"));
+    for (const create of [keyvStore, unstorageDriver]) create(a, { name: "pages", evict: "lru" });
+    assertThrows(() => sessionStore(a, { name: "pages" }), TypeError, '"pages"');
   });
 });
 

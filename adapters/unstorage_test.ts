@@ -79,7 +79,7 @@ describe("unstorageDriver", () => {
     const [member] = (await fiveMembers()).members;
     const large = "x".repeat(2 ** 21);
     await assertRejects(() => open(member).setItem("key", large), Error, "at most");
-    const cache = createStorage({ driver: unstorageDriver(member, { evict: "lru" }) });
+    const cache = createStorage({ driver: unstorageDriver(member, { name: "lru", evict: "lru" }) });
     for (const value of ["old", large]) await cache.setItem("key", value);
     assertEquals(await cache.getItem("key"), null);
     await assertRejects(() => cache.setItemRaw("key", () => {}), TypeError);

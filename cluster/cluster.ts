@@ -261,7 +261,7 @@ export class Cluster extends TypedEventTarget<ClusterEventMap> implements AsyncD
       waiting: (promise) => this.#lifecycle.waiting(promise),
       isPaced: true,
     });
-    return this.#lifecycle.early.wrap(store, STORE_METHODS, ["set", "add"]);
+    return this.#lifecycle.early.wrap(store, STORE_METHODS, ["set", "add"], options?.timeoutMs);
   }
 
   /**

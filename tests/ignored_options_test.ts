@@ -1,5 +1,5 @@
 // @ts-nocheck: test code
-import { assertEquals, assertMatch } from "@std/assert";
+import { assertEquals, assertMatch, assertThrows } from "@std/assert";
 import { describe, it } from "node:test";
 import { coordinator, elect } from "../cluster/services/jobs/mod.ts";
 import { memConnPair, memFetch, memListener } from "../memconn/mod.ts";
@@ -38,8 +38,7 @@ describe("an option that a factory ignores", () => {
     assertMatch(warningsOf(() => memListener({ maxBaclog: 1 }))[0], /'maxBaclog'.*'maxBacklog'/);
   });
 
-  it("is reported by each factory, and a correct call is not", async () => {
-    await using cluster = await Cluster.join({ coordination: memory() });
+  it("is reported by each factory, and a correct call is not", () => {
     const advertiseAddr = "127.0.0.1:1";
     const transport = memoryNetwork().transport(advertiseAddr);
     const factories = {
@@ -47,9 +46,6 @@ describe("an option that a factory ignores", () => {
       memConnPair,
       memFetch: (options) => memFetch(() => {}, options),
       faulty: (options) => faulty(transport, { random: () => 0, ...options }),
-      channel: (options) => channel(cluster, "news", options),
-      coordinator: (options) => coordinator(cluster, options),
-      elect: (options) => elect(cluster, `${options}`, () => {}, options)[Symbol.dispose](),
     };
     for (const [name, create] of Object.entries(factories)) {
       assertEquals(warningsOf(() => create()), []);
@@ -57,6 +53,16 @@ describe("an option that a factory ignores", () => {
     }
     const node = () => new Node({ name: "a", clusterName: "x", advertiseAddr, transport });
     assertEquals(warningsOf(() => node().metricsRoutes()), []);
+  });
+});
+
+describe("a service that has no options", () => {
+  it("refuses one", async () => {
+    await using cluster = await Cluster.join({ coordination: memory() });
+    const options = { signal: AbortSignal.abort() };
+    assertThrows(() => channel(cluster, "news", options), TypeError, "no option 'signal'");
+    assertThrows(() => coordinator(cluster, options), TypeError, "no option 'signal'");
+    assertThrows(() => elect(cluster, "x", () => {}, options), TypeError, "no option 'signal'");
   });
 });
 

@@ -38,6 +38,7 @@ import { DataPlane } from "../store/server/data_plane.ts";
 import type { Persistence } from "../store/server/persistence.ts";
 import type { ReplicaQuery } from "../coordination/controller/replica_query.ts";
 import { StoreCaller } from "../store/caller/store_caller.ts";
+import { failoverMs } from "../store/outages.ts";
 import { causeOfStall } from "../store/caller/failures.ts";
 import type { Transfer } from "../store/transfer.ts";
 import type { MemberRpc } from "../../transport/rpc/member_rpc.ts";
@@ -219,6 +220,8 @@ export class MemberRuntime implements DataContext, MemberEngine {
     this.requests = new StoreCaller(this, this.data, {
       id: options.writer,
       causeOf: (partition) => causeOfStall(this, partition),
+      isCutOff: (nowMs) =>
+        !this.local.hasQuorum && nowMs - this.local.leaseExpiresMs > failoverMs(this.local),
     });
     this.backups = new Backups(
       this,

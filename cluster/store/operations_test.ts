@@ -241,12 +241,6 @@ describe("a store's handle", () => {
     assertEquals(await Array.fromAsync(a.store("s").entries({ led: true })), [["job", "done"]]);
   });
 
-  it("warns once of each unknown option, and names the right one", async () => {
-    const { members: [a], warnings } = await clusterOf("a");
-    for (const options of [{ ttl: 1 }, 1, { ttl: 2 }, 2]) await a.store("s").set("k", 1, options);
-    assertEquals(warnings.map((line) => line.includes("{ ttlMs }")), [true, true]);
-  });
-
   it("names too few replicas as the cause of a timeout", async () => {
     const { world, members: [a] } = await clusterOf("abc", { minReplicas: 3, partitions: 1 });
     await a.store("s").set("k", 1);

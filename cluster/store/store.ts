@@ -7,13 +7,14 @@
  *
  * @module
  */
-import { checkPolicy, HIT_LIMIT, IF_EXISTS, invalid, warnOfUnknown } from "./caller/arguments.ts";
+import { checkOptions, checkPolicy, HIT_LIMIT, IF_EXISTS, invalid } from "./caller/arguments.ts";
 import type { Caller } from "../coordination/engine.ts";
 import type { StoreHost } from "./caller/member.ts";
 import type { DeclaredPolicy } from "./caller/declarations.ts";
 import { policyHandleOf } from "./caller/policy_handle.ts";
 import type { Listing } from "./caller/prefix_calls.ts";
 import { decode, NO_OPTIONS, READ_OPTIONS, StoreCalls } from "./caller/store_calls.ts";
+import { assertNoExtra } from "./selectors.ts";
 import type { Store, StoreEntry, StoreOptions, WriteOptions } from "./types.ts";
 import { STORES } from "./caller/endpoint.ts";
 
@@ -50,7 +51,7 @@ export function storeOf<V>(
   options: StoreOptions | undefined,
   host: StoreHost,
 ): Store<V> {
-  const calls = new StoreCalls(name, options?.ttlMs ?? Infinity, host);
+  const calls = new StoreCalls(name, options ?? NO_OPTIONS, host);
   const store = sharedMethodsOf<V>(calls, name, options, host);
   return Object.freeze({ ...store, ...replicaMethodsOf<V>(calls, host) });
 }
@@ -61,7 +62,7 @@ export function clientStoreOf<V>(
   options: StoreOptions | undefined,
   host: StoreHost<Caller>,
 ): Omit<Store<V>, "entries"> {
-  const calls = new StoreCalls(name, options?.ttlMs ?? Infinity, host);
+  const calls = new StoreCalls(name, options ?? NO_OPTIONS, host);
   return sharedMethodsOf(calls, name, options, host);
 }
 
@@ -72,8 +73,8 @@ function sharedMethodsOf<V>(
   host: StoreHost<Caller>,
 ): Omit<Store<V>, "entries"> {
   const { namespace } = calls;
-  calls.policy = policyHandleOf(host, STORES, name, policyOf(options ?? undefined, host));
-  return {
+  calls.policy = policyHandleOf(host, STORES, name, policyOf(options ?? undefined));
+  const methods: Omit<Store<V>, "entries"> = {
     async get(key, options = NO_OPTIONS) {
       calls.enter(options, READ_OPTIONS);
       const read = calls.read(key, options);
@@ -125,12 +126,14 @@ function sharedMethodsOf<V>(
         host.running("read");
       }
     },
-    async clear(options = NO_OPTIONS) {
+    async clear(options = NO_OPTIONS, ...extra: unknown[]) {
+      assertNoExtra("clear a store", extra, "clear({ prefix })");
       const prefix = calls.prefixOf(options, "clear");
       const { signal } = options;
       return await calls.deliver(calls.stores.clear(prefix, { signal }), signal);
     },
   };
+  return calls.timeout?.wrap(methods, STORE_METHODS) ?? methods;
 }
 
 function replicaMethodsOf<V>(calls: StoreCalls, host: StoreHost): Pick<Store<V>, "entries"> {
@@ -157,13 +160,10 @@ function replicaMethodsOf<V>(calls: StoreCalls, host: StoreHost): Pick<Store<V>,
 /** `undefined`: the options name no part of a policy. */
 function policyOf(
   options: StoreOptions | undefined,
-  host: StoreHost<Caller>,
 ): DeclaredPolicy | undefined {
   if (options === undefined) return undefined;
+  checkOptions(options, ["ttlMs", "evict", "maxBytes", "persist", "timeoutMs"]);
   const { evict, maxBytes, persist } = options;
   checkPolicy(options);
-  host.onStart((context) =>
-    warnOfUnknown(context, options, ["ttlMs", "evict", "maxBytes", "persist"])
-  );
   return (evict ?? maxBytes ?? persist) === undefined ? undefined : { evict, maxBytes, persist };
 }

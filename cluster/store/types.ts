@@ -10,7 +10,20 @@ import type { UpdateInstruction } from "./update_results.ts";
 export interface StoreOptions {
   /** The time to live of this handle's writes, in ms. @default {Infinity} */
   readonly ttlMs?: number;
-  /** `lru` makes the store a cache: its least recently used entries go when memory is short. @default {"none"} */
+  /**
+   * How long each of this handle's calls may wait, in ms above 0. It then rejects with the `ClusterError`
+   * `timeout`, and may still take effect. It applies to each step of `list`, and limits neither `clear`
+   * nor the computation of `getOrSet`. The store itself gives up after 30 s, or a client's `timeoutMs`.
+   *
+   * @default {30_000}
+   */
+  readonly timeoutMs?: number;
+  /**
+   * `lru` makes the store a cache: its least recently used entries go when memory is short. Once the
+   * lack of a majority has outlasted a failover, a cache's calls reject with `noMajority` at once.
+   *
+   * @default {"none"}
+   */
   readonly evict?: "lru" | "none";
   /** The most bytes of this store on each member. Beyond it, entries are evicted or writes fail with `full`. @default {Infinity} */
   readonly maxBytes?: number;
@@ -57,7 +70,10 @@ export interface EntriesOptions extends CallOptions {
 
 /** Options of {@link Store.list} and {@link Store.clear}. */
 export interface PrefixOptions extends CallOptions {
-  /** Only keys that start with this. If it ends in a separator such as `:`, the call need not scan the store. @default {""} */
+  /**
+   * Only keys that start with this. If it ends in a separator such as `:`, the call need not scan the store.
+   * Omit it to select all keys: `undefined` causes a `TypeError`, and so does `""` in `clear`.
+   */
   readonly prefix?: string;
 }
 
@@ -74,9 +90,9 @@ export interface StoreEntry<V> {
  * One member's calls on one key take effect in the order in which they were made, awaited or not.
  * A value is JSON data, which may contain `Uint8Array`, `Buffer`, `Date`, `Map`, `Set` and `bigint`,
  * of at most 1 MiB when encoded. A class instance is stored as the result of its `toJSON()`, or else
- * as a plain object. Promises, functions and non-finite numbers are refused. A key is a string of at most 4,096 characters.
+ * as a plain object. Promises, functions, non-finite numbers and instances without public data are refused. A key is a string of at most 4,096 characters.
  *
- * Invalid arguments reject with a `TypeError` or `RangeError`. A call is retried for 30 s, and
+ * Invalid arguments and unknown options reject with a `TypeError` or `RangeError`. A call is retried for 30 s, and
  * then rejects with a `ClusterError` whose `reason` names the cause and whose `outcome` says
  * whether it may have happened. `tooLarge` and `full` reject without that wait.
  *
@@ -111,9 +127,9 @@ export interface Store<V> {
   /** Sets a value only if the key is absent, and returns whether it did. */
   add(key: string, value: V, options?: WriteOptions): Promise<boolean>;
   /** Deletes a key. */
-  delete(key: string, options?: WriteOptions): Promise<void>;
+  delete(key: string, options?: Omit<WriteOptions, "ttlMs">): Promise<void>;
   /** Deletes a key, and returns its value. Of concurrent callers only one gets it. */
-  take(key: string, options?: WriteOptions): Promise<V | undefined>;
+  take(key: string, options?: Omit<WriteOptions, "ttlMs">): Promise<V | undefined>;
   /** Replaces the TTL without sending the value, and returns whether the key exists. */
   touch(key: string, options?: WriteOptions): Promise<boolean>;
   /**
@@ -136,7 +152,7 @@ export interface Store<V> {
   /**
    * Reads a value, or computes and stores it. Concurrent misses in the whole cluster call `compute`
    * once, unless it throws, takes over 60 s, or its member fails. The value is returned without being
-   * stored if it is `undefined` or too large, if the store is full, or if the key was deleted or
+   * stored if it is `undefined` or too large, if the store is full or is a cache in an outage, or if the key was deleted or
    * cleared meanwhile. Every caller gets class instances in their stored form.
    */
   getOrSet(key: string, compute: () => V | PromiseLike<V>, options?: GetOrSetOptions): Promise<V>;

@@ -3,8 +3,7 @@
  *
  * @module
  */
-import type { Logger } from "../../kit/logger.ts";
-import { hidesContent, warnIfContentIsHidden } from "./hidden_content.ts";
+import { hidesContent } from "./hidden_content.ts";
 
 /** The deepest nesting of a value. */
 export const MAX_DEPTH = 500;
@@ -13,23 +12,13 @@ const BOXED_TYPES: readonly string[] = ["String", "Number", "Boolean", "BigInt"]
 
 export type Fields = Readonly<Record<string, unknown>>;
 
-/** Replaces one part of a value, but not its children. `isItem`: the part is in a list. */
-export type Convert = (part: unknown, isItem?: boolean) => unknown;
-
-/** For queues: converts a part that cannot be encoded as `JSON.stringify` does, and leaves all others alone. */
-export function jsonFormOf(part: unknown, isItem: boolean = false, logger?: Logger): unknown {
-  const form = declaredFormOf(part);
-  if (typeof form === "number") return Number.isFinite(form) ? form : null;
-  if (form === undefined || isCode(form)) return isItem ? null : undefined;
-  if (!isInstance(form)) return form;
-  if (logger !== undefined) warnIfContentIsHidden(form, "a task", logger);
-  return { ...form };
-}
+/** Replaces one part of a value, but not its children. */
+export type Convert = (part: unknown) => unknown;
 
 /**
- * For stores and channels: like {@link jsonFormOf}, but a part whose content JSON would lose is left
- * for the encoder to refuse. Such are `NaN`, a function, a promise, a `Response` and an instance
- * with only private fields.
+ * Converts a part as `JSON.stringify` does, but one whose content JSON would lose is left for the
+ * encoder to refuse. Such are `NaN`, a function, a promise, a `Response` and an instance with only
+ * private fields.
  */
 export function storedFormOf(part: unknown): unknown {
   if (typeof part !== "object" || part === null || isThenable(part)) return part;

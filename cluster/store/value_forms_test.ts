@@ -5,7 +5,6 @@ import { describe, it } from "node:test";
 import { runInNewContext } from "node:vm";
 import { encodeData } from "../services/queues/caller/data.ts";
 import { channel, during, queue } from "../../tests/support/callers.ts";
-import { Cluster, memory } from "../../mod.ts";
 import { clusterOf, MIB } from "./_harness.ts";
 import { deepStoredFormOf } from "./value_forms.ts";
 import { decodeValue, encodeStored, encodeValue } from "./values.ts";
@@ -58,8 +57,8 @@ describe("class instances in values", () => {
           fc.constantFrom(list, new Set(list), new Map(list.entries()))
         ),
         fc.dictionary(fc.constantFrom("$bytes", "then", "a"), tie("value")).chain((fields) =>
-          fc.constantFrom(fields, new Row(fields), new Decimal(fields), {
-            toJSON: () => new Row(fields),
+          fc.constantFrom(fields, row(fields), new Decimal(fields), {
+            toJSON: () => row(fields),
           })
         ),
       ),
@@ -83,6 +82,8 @@ describe("class instances in values", () => {
       [new Price(), "a Price. Give its class a toJSON()"],
       [new class Discount extends Price {}(), "a Discount"],
       [new Decimal(new Id()), "a Id"],
+      [new Row({}), "a Row"],
+      [runInNewContext("new class Money { #cents = 1; format() {} }"), "a Money"],
       [NaN, "NaN"],
       [new Decimal(Infinity), "Infinity"],
       [new Error("x"), "a Error"],
@@ -99,26 +100,25 @@ describe("class instances in values", () => {
     }
   });
 
-  it("are accepted without a sign that all their content is private", () => {
+  it("are accepted with data of their own, or a toJSON()", () => {
     const values = [
-      new Row({}),
-      runInNewContext("new class { method() {} }"),
       Object.assign(new Price(), { currency: "EUR" }),
       Object.assign(new Price(), { toJSON: () => 450 }),
     ];
-    assertEquals(decodeValue(encode(values)), [{}, {}, { currency: "EUR" }, 450]);
+    assertEquals(decodeValue(encode(values)), [{ currency: "EUR" }, 450]);
   });
 
-  it("with only private content are refused by channels, and cause one warning in queues", async () => {
-    const warnings = [];
-    const logger = { debug() {}, info() {}, error() {}, warn: (text) => warnings.push(text) };
-    await using cluster = await Cluster.join({ coordination: memory(), partitions: 2, logger });
-    await assertRejects(() => channel(cluster, "c").publish(new Price()), TypeError, "toJSON()");
-    const tasks = queue(cluster, "q", { keepResultMs: 60_000 });
-    tasks.work(({ data }) => [...data, new Id()]);
-    const task = await tasks.add([new Price(), new Price(), row()]);
-    assertEquals(await tasks.result(task), [{}, {}, STORED, {}]);
-    assertEquals(warnings.join().match(/(?<=instance of )\w+/g), ["Price", "Id"]);
+  it("with only private content are refused by channels and queues, and as a task's result", async () => {
+    const { members: [a] } = await clusterOf("a");
+    await assertRejects(() => channel(a, "c").publish(new Price()), TypeError, "toJSON()");
+    const tasks = queue(a, "q", { keepResultMs: 60_000 });
+    await assertRejects(() => tasks.add([row(), new Price()]), TypeError, "toJSON()");
+    const received = [];
+    tasks.work(({ data }) => (received.push(data), new Id()));
+    const id = await tasks.add(row());
+    const { reason } = await assertRejects(() => tasks.result(id), Error, "toJSON()");
+    assertEquals([reason, (await tasks.get(id)).state], ["resultNotStored", "done"]);
+    assertEquals(received, [STORED]);
   });
 
   it("may repeat, but a cycle is named before it reaches the size limit", () => {

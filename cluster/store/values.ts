@@ -65,7 +65,7 @@ function encode(
   return text;
 }
 
-/** Encodes a store's value or a channel's message, which may contain class instances. */
+/** Encodes a store's value, a task's data or a channel's message, which may contain class instances. */
 export function encodeStored(
   value: unknown,
   maxLength: number,
@@ -209,7 +209,7 @@ class ValueWriter {
     for (const item of items) {
       if (index > 0) this.#write(",");
       const isHole = item === undefined && Array.isArray(items) && !(index in items);
-      const form = this.#convert ? this.#convert(item, true) : item;
+      const form = this.#convert ? this.#convert(item) : item;
       this.#value(isHole ? null : form, item, `${path}[${index++}]`, depth + 1);
     }
     this.#write("]");
@@ -251,7 +251,7 @@ class ValueWriter {
         : String(value);
       if (this.#convert !== undefined && type === "Object" && hidesContent(value)) {
         throw new TypeError(
-          `Cannot encode a value as its private fields would be lost: ${path} is ${what}. Give its class a toJSON(), or pass plain data`,
+          `Cannot encode a value as an instance without public data would become {}: ${path} is ${what}. Give its class a toJSON(), or pass plain data`,
         );
       }
       throw new TypeError(

@@ -14,6 +14,14 @@ export function assertOptions(action: string, options: unknown, known: readonly 
   assertKnown(action, options, known);
 }
 
+/** For a function that has no options. @throws {TypeError} When it is given one, which would have no effect. */
+export function assertNoOptions(action: string, options: unknown): void {
+  if (typeof options !== "object" || options === null || Array.isArray(options)) return;
+  const [name] = Object.keys(options);
+  if (name === undefined) return;
+  throw new TypeError(`Cannot ${action} as there is no option '${name}': the call takes none`);
+}
+
 /** `withDefaults()`, whose error also suggests the nearest name. */
 export function optionsOf<T extends object>(
   action: string,

@@ -33,6 +33,8 @@ import { Session } from "./session.ts";
 /** The member is asked about the partitions whose calls have waited this long. */
 const STALL_MS = 200;
 const REPORT_INTERVAL_MS = 1_000;
+/** The time to find a member that has a majority, after one has refused for lack of it. */
+const OTHER_MEMBERS_MS = 1_000;
 const UNEXPLAINED: Cause = ["timeout", "no response came. Check the members' load and connections"];
 
 /** What the handles of a client run on. */
@@ -68,6 +70,8 @@ export class ClientCaller implements ServiceClient<never> {
   #routing: Routing | undefined;
   #isConnecting = false;
   #staysUntilMs = -Infinity;
+  /** When a member first refused this client for lack of a majority, since its last link. */
+  #refusedSinceMs: number | undefined;
 
   constructor(context: ClientContext, environment: ClientEnvironment) {
     this.clock = environment.clock;
@@ -121,6 +125,7 @@ export class ClientCaller implements ServiceClient<never> {
       timeoutMs: context.settings.timeoutMs,
       isRelayed: true,
       causeOf: (id) => this.session.outage ?? this.#link?.causes.get(id) ?? UNEXPLAINED,
+      isCutOff: (nowMs) => this.#isCutOff(nowMs),
       onTimeout: (partition, message) => this.#timedOut(partition, message),
     });
   }
@@ -207,13 +212,19 @@ export class ClientCaller implements ServiceClient<never> {
     });
   }
 
+  #isCutOff(nowMs: number): boolean {
+    if (this.session.outage?.[0] !== "noMajority") return false;
+    return nowMs - (this.#refusedSinceMs ??= nowMs) >= OTHER_MEMBERS_MS;
+  }
+
   #follow(link: Link): void {
+    this.#refusedSinceMs = undefined;
     const hasMoved = link !== this.#link;
     if (link.routing === undefined || (!hasMoved && link.routing === this.#routing)) return;
     this.#link = link;
     this.#routing = link.routing;
     const { hash, leaseMs, failoverMs, level, leaders } = link.routing;
-    // A client cannot tell a lost majority from a failover, so its calls never fail early.
+    // A client cannot tell a lost majority from a failover, so only the calls of caches fail early.
     this.local = { leaseMs, failoverMs, timing: timingOf(leaseMs), hasQuorum: true };
     this.partition = partitioner(leaders.length, hash as "xxh64");
     const partitions = leaders.map((leader) => ({

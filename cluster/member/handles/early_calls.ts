@@ -121,9 +121,16 @@ export class EarlyCalls {
    * Makes a handle's methods wait. After the start it returns the handle itself, so calls cost nothing more.
    *
    * @param converting The methods that accept class instances in the argument before their options.
+   * @param timeoutMs The handle's own limit for the wait.
    */
-  wrap<T extends object>(handle: T, methods: Methods<T>, converting: readonly (keyof T)[] = []): T {
+  wrap<T extends object>(
+    handle: T,
+    methods: Methods<T>,
+    converting: readonly (keyof T)[] = [],
+    timeoutMs: number = Infinity,
+  ): T {
     if (this.#phase === "ended") return handle;
+    const waitMs = Math.min(timeoutMs, CALL_TIMEOUT_MS);
     const properties: PropertyDescriptorMap = Object.getOwnPropertyDescriptors(handle);
     for (const [name, kind] of Object.entries(methods)) {
       const method = properties[name]!.value;
@@ -134,8 +141,8 @@ export class EarlyCalls {
           converting.includes(name as keyof T) ? Number(kind) - 1 : -1,
         );
         const call = () => method(...copies);
-        if (typeof kind === "number") return this.hold(call, args[kind]);
-        return this.holdIterator(call, args[0], kind === "scan" ? CALL_TIMEOUT_MS : Infinity);
+        if (typeof kind === "number") return this.hold(call, args[kind], waitMs);
+        return this.holdIterator(call, args[0], kind === "scan" ? waitMs : Infinity);
       };
     }
     return Object.freeze(Object.defineProperties({}, properties)) as T;

@@ -42,7 +42,8 @@ export async function* executeOnQueue(
     case "retryTask":
     case "removeTask": {
       const method = request.type === "retryTask" ? "retry" : "remove";
-      return yield await queueClientOf(queue, host)[method](request.id, { key: request.key });
+      const { id, key } = request;
+      return yield await queueClientOf(queue, host)[method](id, key === undefined ? {} : { key });
     }
     case "retryFailed":
       for (const partition of context.state.partitions.keys()) {

@@ -3,19 +3,21 @@
  *
  * @module
  */
-import { misuse } from "../../../kit/pure/options.ts";
-import { patternWarningOf } from "../../../kit/pure/words.ts";
+import { assertKnown, misuse } from "../../../kit/pure/options.ts";
+import { patternWarningOf, shown } from "../../../kit/pure/words.ts";
 import type { Engine } from "../../coordination/engine.ts";
 import type { ComponentKey } from "../../coordination/components.ts";
 import { MAX_TTL_MS } from "../core/operation.ts";
 import type { StoreOptions } from "../types.ts";
+import { typeOf } from "../value_forms.ts";
 
 const STORE_WARNINGS: ComponentKey<Set<string>> = { name: "store warnings" };
 
+const ACTION = "use a store";
 const MAX_WARNINGS = 256;
 
 export function invalid(rule: string, value: unknown, Type: ErrorConstructor = TypeError): never {
-  throw new Type(misuse("use a store", rule, String(value).slice(0, 80)));
+  throw new Type(misuse(ACTION, rule, String(value).slice(0, 80)));
 }
 
 export function checkName(what: string, name: unknown): void {
@@ -83,28 +85,24 @@ export function warnOfPattern(
   if (warning !== undefined) warnOnce(context, warning, "pattern");
 }
 
-/** Unknown options are accepted, as earlier releases did. */
-export function warnOfUnknown(
-  context: Pick<Engine, "components" | "logger">,
-  options: unknown,
-  known: readonly string[],
-): void {
-  const remedy = (isTtl: boolean) =>
-    isTtl && known.includes("ttlMs")
-      ? "use { ttlMs }, in milliseconds"
-      : `the options are ${known.join(", ")}`;
-  if (typeof options !== "object") {
-    return warnOnce(
-      context,
-      `a store ignores a ${typeof options} in place of options: ${remedy(true)}`,
-    );
+/** For the options of Redis and of other libraries: the rest of a sentence that begins with the name. */
+const FOREIGN_OPTIONS: readonly (readonly [name: RegExp, remedy: string])[] = [
+  [/^(nx|ifNotExists|onlyIfNew)$/i, "is the method add() here"],
+  [/^(xx|keepTtl|get|condition)$/i, "needs the method update() here"],
+];
+const TTL_OPTION = /ttl|expir|age|^[ep]x(at)?$/i;
+
+/** It allocates nothing for valid options. @throws {TypeError} Unless they are a record of known options. */
+export function checkOptions(options: unknown, known: readonly string[]): void {
+  if ((options as object | null)?.constructor !== Object && typeOf(options) !== "Object") {
+    const example = known.includes("ttlMs") ? ", as in { ttlMs }" : "";
+    invalid(`'options' must be an object${example}`, shown(options));
   }
-  for (const name in options) {
-    if (known.includes(name)) continue;
-    const quoted = JSON.stringify(name.slice(0, 40));
-    warnOnce(
-      context,
-      `a store ignores the option ${quoted}: ${remedy(/ttl|expir|age|^[ep]x$/i.test(name))}`,
-    );
+  for (const name in options as object) {
+    if (known.includes(name) || !Object.hasOwn(options as object, name)) continue;
+    const isTtl = known.includes("ttlMs") && TTL_OPTION.test(name);
+    const remedy = FOREIGN_OPTIONS.find(([pattern]) => pattern.test(name))?.[1] ??
+      (isTtl ? "is 'ttlMs' here, in milliseconds from now" : undefined);
+    assertKnown(ACTION, options as object, known, "", remedy ? { [name]: remedy } : undefined);
   }
 }

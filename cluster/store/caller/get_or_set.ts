@@ -1,5 +1,8 @@
 import { abortable } from "@std/async";
 import { ClusterError } from "../../coordination/errors.ts";
+import { within } from "../../../kit/scheduling/clock_waits.ts";
+import { CALL_TIMEOUT_MS } from "../../coordination/core/timing.ts";
+import type { CallTimeout } from "../call_timeout.ts";
 import { NEW_TOKEN } from "../core/leader/claims.ts";
 import { type Operation, operation } from "../core/operation.ts";
 import { deepStoredFormOf } from "../value_forms.ts";
@@ -9,6 +12,7 @@ import type { Served } from "./call.ts";
 import type { StoreHost } from "./member.ts";
 import type { Caller } from "../../coordination/engine.ts";
 import { STORES } from "./endpoint.ts";
+import { HELD_TICKS_MS } from "./timeouts.ts";
 
 /** After this long another caller may compute the value, so that one that hangs does not block its key. */
 const MAX_CLAIM_MS = 60_000;
@@ -21,6 +25,10 @@ export interface Miss {
   readonly ttlMs: number;
   readonly signal: AbortSignal | undefined;
   readonly compute: () => unknown;
+  /** Limits each request, but not the computation. */
+  readonly timeout: CallTimeout | undefined;
+  /** Whether an error is an outage of a cache, during which values are computed and not stored. */
+  readonly tolerates: (error: unknown) => boolean;
 }
 
 interface Loaded {
@@ -29,6 +37,9 @@ interface Loaded {
   /** The tick at which the value was last known to be valid. A later caller may have seen it invalidated. */
   readonly validAt: number;
 }
+
+/** Ends a flight whose claim has met the outage of a cache. */
+const UNSERVED: Loaded = { value: () => undefined, validAt: 0 };
 
 interface Flight {
   /** `undefined`: its callers must ask again. */
@@ -65,8 +76,15 @@ export class SingleFlight {
       flight?.verify?.();
       const loading = flight?.shared ?? this.#start(miss);
       const loaded = await (signal ? abortable(loading, signal) : loading);
+      if (loaded === UNSERVED) return await this.bypass(miss);
       if (loaded !== undefined && loaded.validAt > calledAt) return loaded.value();
     }
+  }
+
+  /** Computes a value without the store. Callers share nothing, as no deletion could invalidate it. */
+  async bypass(miss: Miss): Promise<unknown> {
+    const computing = this.#compute(miss);
+    return (await (miss.signal ? abortable(computing, miss.signal) : computing)).value();
   }
 
   #start(miss: Miss): Promise<Loaded> {
@@ -91,10 +109,11 @@ export class SingleFlight {
       // A claim outlasts a failover, during which it cannot be renewed.
       const claimMs = Math.max(local.timing.recoveryMs, local.failoverMs);
       const claim = operation("claim", miss.key, owner, NEW_TOKEN, claimMs);
-      const [result, validAt] = await this.#request(miss, claim).catch((error) =>
-        this.#notStored(miss, error)
-      ) ??
-        [undefined, ++this.#tick];
+      const exchange = await this.#request(miss, claim).catch((error) =>
+        miss.tolerates(error) ? null : this.#notStored(miss, error)
+      );
+      if (exchange === null) return UNSERVED;
+      const [result, validAt] = exchange ?? [undefined, ++this.#tick];
       if (result === undefined) {
         flight.giveUp();
         return { value: (await this.#compute(miss)).value, validAt };
@@ -119,8 +138,10 @@ export class SingleFlight {
     const release = () =>
       this.#send(miss, operation("unclaim", key, owner, token)).catch(() => undefined);
     const stopRenewing = this.#renew(miss, claim, flight);
+    let computed: Loaded | undefined;
     try {
       const { text, value } = await this.#compute(miss).finally(stopRenewing);
+      computed = { value, validAt: claimedAt };
       const filled = text === undefined
         ? undefined
         : await this.#request(miss, operation("fill", key, text, token, miss.ttlMs))
@@ -131,10 +152,10 @@ export class SingleFlight {
         return { value, validAt: isValid ? releasedAt : claimedAt };
       }
       if (isTrue(filled[0])) return { value, validAt: filled[1] };
-      return loadedOf(await this.#request(miss, operation("get", key))) ??
-        { value, validAt: claimedAt };
+      return loadedOf(await this.#request(miss, operation("get", key))) ?? computed;
     } catch (error) {
       void release();
+      if (computed !== undefined && miss.tolerates(error)) return computed;
       throw error;
     }
   }
@@ -191,8 +212,15 @@ export class SingleFlight {
     return [await this.#waiting(this.#send(miss, next)), sentAt];
   }
 
-  async #send({ partition }: Miss, next: Operation): Promise<Served> {
-    return await this.#context.connect(STORES).send(partition, next);
+  async #send({ partition, timeout }: Miss, next: Operation): Promise<Served> {
+    const sent = this.#context.connect(STORES).send(partition, next);
+    if (timeout === undefined || timeout.ms >= CALL_TIMEOUT_MS) return await sent;
+    const { clock, local: { timing } } = this.#context;
+    // A leader holds a claim while another caller computes the value.
+    const heldMs = next.type === "claim" ? timing.attemptMs + HELD_TICKS_MS : 0;
+    const served = await within(clock, timeout.ms + heldMs, Promise.resolve(sent));
+    if (served === undefined) throw timeout.error();
+    return served;
   }
 }
 

@@ -42,7 +42,10 @@ const TICK_MS = 20;
 /** Waiting calls may always take this much heap. */
 const MIN_QUEUE_BYTES = 64 * 1024 * 1024;
 
-type Context = Pick<Caller, "calls" | "clock" | "defer" | "fail" | "local" | "pacer" | "wallMs">;
+type Context = Pick<
+  Caller,
+  "calls" | "clock" | "components" | "defer" | "fail" | "local" | "pacer" | "state" | "wallMs"
+>;
 
 /** Options of {@link StoreCaller}. */
 export interface StoreCallerOptions extends TimeoutsOptions {

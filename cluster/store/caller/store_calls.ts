@@ -1,21 +1,24 @@
 import { captureContext } from "../../../kit/context.ts";
-import { assertKnown } from "../../../kit/pure/options.ts";
 import {
   AWAIT_PENDING_WRITES,
   checkedTtlMs,
   checkKey,
   checkName,
+  checkOptions,
   invalid,
   warnOfPattern,
-  warnOfUnknown,
 } from "./arguments.ts";
 import { DecodedValues } from "./decoded_values.ts";
 import { restoring } from "./failures.ts";
 import { SingleFlight } from "./get_or_set.ts";
 import { delivered, type StoreHost } from "./member.ts";
 import { storeNamespace } from "../core/keys.ts";
-import type { GetOrSetOptions, ReadOptions, WriteOptions } from "../types.ts";
+import type { GetOrSetOptions, ReadOptions, StoreOptions, WriteOptions } from "../types.ts";
 import { decodeValue, encodeStored, MAX_VALUE_LENGTH, storeRule } from "../values.ts";
+import { CallTimeout } from "../call_timeout.ts";
+import { isCache } from "../outages.ts";
+import { isOutage } from "../../coordination/errors.ts";
+import { selectedPrefix } from "../selectors.ts";
 import type { SizeRule } from "../value_limits.ts";
 import type { Caller, Returned } from "../../coordination/engine.ts";
 import { isLocal, STORES, type Stores } from "./endpoint.ts";
@@ -37,7 +40,8 @@ const DECODED_VALUES: ComponentKey<DecodedValues> = { name: "decoded values" };
 export const NO_OPTIONS: Readonly<Record<never, never>> = Object.freeze({});
 export const READ_OPTIONS: readonly string[] = ["from", "signal"];
 const WRITE_OPTIONS = ["ttlMs", "id", "confirm", "signal"];
-const PREFIX_OPTIONS = ["prefix", "signal"];
+const DELETE_OPTIONS = ["id", "confirm", "signal"];
+const GET_OR_SET_OPTIONS = ["ttlMs", ...READ_OPTIONS];
 
 type InternalReadOptions = ReadOptions & { readonly [AWAIT_PENDING_WRITES]?: boolean };
 
@@ -72,6 +76,8 @@ function settingsOf(
 /** Validates and encodes the calls of one store's handle. */
 export class StoreCalls {
   readonly namespace: string;
+  readonly timeout: CallTimeout | undefined;
+  readonly #evicts: boolean;
   readonly #name: string;
   readonly #host: StoreHost<Caller>;
   readonly #defaultTtlMs: number;
@@ -84,24 +90,30 @@ export class StoreCalls {
   #isLocal = false;
   #decoded!: DecodedValues;
 
-  constructor(name: string, ttlMs: number, host: StoreHost<Caller>) {
+  constructor(name: string, { ttlMs, evict, timeoutMs }: StoreOptions, host: StoreHost<Caller>) {
     checkName("its name", name);
     if (name.includes("\0")) invalid("its name must not contain NUL", name);
     this.namespace = storeNamespace(name);
     this.#name = name;
     this.#host = host;
     this.#sizeRule = storeRule(name);
-    this.#defaultTtlMs = checkedTtlMs(ttlMs);
+    this.#defaultTtlMs = checkedTtlMs(ttlMs ?? Infinity);
+    this.#evicts = evict === "lru";
+    this.timeout = timeoutMs === undefined
+      ? undefined
+      : new CallTimeout(host, `the store ${JSON.stringify(name)}`, timeoutMs);
   }
 
   enter(options: unknown, known: readonly string[]): Caller {
-    const context = this.#host.running(known === WRITE_OPTIONS ? "write" : "read");
+    const context = this.#host.running(
+      known === WRITE_OPTIONS || known === DELETE_OPTIONS ? "write" : "read",
+    );
     if (context !== this.#engine) {
       this.stores = (this.#engine = context).connect(STORES);
       this.#isLocal = isLocal(this.stores);
       this.#decoded = context.components.get(DECODED_VALUES, () => new DecodedValues());
     }
-    if (options !== NO_OPTIONS) warnOfUnknown(context, options, known);
+    if (options !== NO_OPTIONS) checkOptions(options, known);
     return context;
   }
 
@@ -163,7 +175,8 @@ export class StoreCalls {
     argument: number = 0,
   ): Promise<WriteResult<Type>> {
     try {
-      this.enter(options, WRITE_OPTIONS);
+      const isDeletion = value === undefined && (type === "set" || type === "take");
+      this.enter(options, isDeletion ? DELETE_OPTIONS : WRITE_OPTIONS);
       const isPaced = this.#host.isPaced === true && this.#isLocal;
       const settings = settingsOf(options, isPaced);
       checkKey(key);
@@ -230,33 +243,46 @@ export class StoreCalls {
     options: GetOrSetOptions,
   ): Promise<V> {
     if (typeof compute !== "function") invalid("'compute' must be a function", compute);
-    const context = this.enter(options, ["ttlMs", ...READ_OPTIONS]);
+    const context = this.enter(options, GET_OR_SET_OPTIONS);
     const ttlMs = this.#ttlOf(options.ttlMs);
-    const { text } = await this.read(key, options);
-    if (text !== null) return this.decodeRead<V>(key, text)!;
-    const loading = context.components.get(
+    const { timeout } = this;
+    let isServed = true;
+    try {
+      const { text } = await (timeout?.run(options, (limited) => this.read(key, limited)) ??
+        this.read(key, options));
+      if (text !== null) return this.decodeRead<V>(key, text)!;
+    } catch (error) {
+      if (options.signal?.aborted || !this.#toleratesOutage(error)) throw error;
+      isServed = false;
+    }
+    const flights = context.components.get(
       STORE_FLIGHTS,
       () => new SingleFlight(context, this.#host.waiting),
-    ).load({
+    );
+    const miss = {
       store: this.#name,
       partition: this.#host.partition(key),
       key: this.namespace + key,
       ttlMs,
       signal: options.signal,
       compute,
-    });
+      timeout,
+      tolerates: (error: unknown) => this.#toleratesOutage(error),
+    };
+    const loading = isServed ? flights.load(miss) : flights.bypass(miss);
     // Virtual time must not run while `compute` does.
     return await (this.#host.isPaced ? context.pacer.pace(loading, options.signal) : loading) as V;
   }
 
-  /** Strict, unlike other options: a misspelt prefix would clear the whole store. */
-  prefixOf(options: { readonly prefix?: string }, method: string): string {
-    if (typeof options !== "object" || options === null) {
-      invalid(`${method}() takes options, as in { prefix }`, options);
-    }
-    assertKnown(`${method} a store`, options, PREFIX_OPTIONS);
-    this.enterScan(NO_OPTIONS, PREFIX_OPTIONS);
-    const { prefix = "" } = options;
+  /** Whether `getOrSet` goes on without the store after this error. */
+  #toleratesOutage(error: unknown): boolean {
+    return isOutage(error) && (this.#evicts || isCache(this.#engine!, this.#name));
+  }
+
+  /** Returns the selected prefix, with the namespace. */
+  prefixOf(options: { readonly prefix?: string }, method: "list" | "clear"): string {
+    const prefix = selectedPrefix(`${method} a store`, method, options);
+    this.enterScan(NO_OPTIONS, READ_OPTIONS);
     checkKey(prefix);
     warnOfPattern(this.#engine!, this.#name, prefix);
     return this.namespace + prefix;

@@ -1,13 +1,15 @@
 import { CALL_TIMEOUT_MS } from "../../coordination/core/timing.ts";
 import type { Caller } from "../../coordination/engine.ts";
 import type { ClusterError } from "../../coordination/errors.ts";
+import { namespaceOf } from "../core/keys.ts";
+import { CUT_OFF_TIMEOUT_MS, isCache } from "../outages.ts";
 import type { Call } from "./call.ts";
 import { type Cause, failureOf } from "./failures.ts";
 
 /** Each poll of a leader for a held claim can end one of its ticks late. */
-const HELD_TICKS_MS = 100;
+export const HELD_TICKS_MS = 100;
 
-type Context = Pick<Caller, "clock" | "local">;
+type Context = Pick<Caller, "clock" | "components" | "local" | "state">;
 
 /** Options of {@link Timeouts}. */
 export interface TimeoutsOptions {
@@ -15,6 +17,8 @@ export interface TimeoutsOptions {
   readonly causeOf: (partition: number) => Cause;
   /** How long a call is retried. @default {CALL_TIMEOUT_MS} */
   readonly timeoutMs?: number;
+  /** Whether the lack of a majority is known, and no failover explains it. The calls of caches then fail early. */
+  readonly isCutOff?: (nowMs: number) => boolean;
   /** Is told of each timeout for which the cluster's state shows no cause. */
   readonly onTimeout?: (partition: number, message: string) => void;
 }
@@ -26,6 +30,8 @@ export class Timeouts {
   #last:
     | { readonly partition: number; readonly message: string; readonly untilMs: number }
     | undefined;
+  /** The calls that started before this time are known not to be those of a cache. */
+  #checkedUntilMs = -Infinity;
 
   constructor(context: Context, options: TimeoutsOptions) {
     this.#context = context;
@@ -60,11 +66,16 @@ export class Timeouts {
   ): void {
     const { timeoutMs } = this, { timing } = this.#context.local;
     const overdue: [Call, ClusterError][] = [];
-    for (let call = oldest; call && nowMs - call.startedMs >= timeoutMs; call = call.newer) {
+    const isCutOff = oldest !== undefined && this.#options.isCutOff?.(nowMs) === true;
+    const minAgeMs = isCutOff ? Math.min(timeoutMs, CUT_OFF_TIMEOUT_MS) : timeoutMs;
+    for (let call = oldest; call && nowMs - call.startedMs >= minAgeMs; call = call.newer) {
       // A leader holds a claim for up to two of its polls while another caller computes the value.
       const heldMs = call.operation.type === "claim" ? timing.attemptMs + HELD_TICKS_MS : 0;
-      if (nowMs - call.startedMs >= timeoutMs + heldMs) overdue.push([call, this.failureOf(call)]);
+      if (nowMs - call.startedMs >= timeoutMs + heldMs || (isCutOff && this.#isOfCache(call))) {
+        overdue.push([call, this.failureOf(call)]);
+      }
     }
+    if (isCutOff) this.#checkedUntilMs = nowMs - minAgeMs;
     // The newest first, so that none is sent into the room that an older one leaves.
     for (const [call, error] of overdue.reverse()) {
       const { partition } = call, { reason, message } = error;
@@ -77,5 +88,10 @@ export class Timeouts {
         call.openWrites > 0 && error.outcome === "not-done" ? this.failureOf(call) : error,
       );
     }
+  }
+
+  #isOfCache({ startedMs, operation: { key } }: Call): boolean {
+    return startedMs >= this.#checkedUntilMs &&
+      isCache(this.#context, namespaceOf(key).slice(0, -1));
   }
 }

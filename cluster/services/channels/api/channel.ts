@@ -13,7 +13,7 @@ import { redeclare } from "../../../member/handles/redeclarations.ts";
 import { replacementOf } from "../../../member/handles/replacement.ts";
 import { NO_STATE } from "../../../coordination/core/state.ts";
 import type { CallOptions } from "../../../../kit/calls.ts";
-import { assertOptions } from "../../../../kit/pure/arguments.ts";
+import { assertNoOptions, assertOptions } from "../../../../kit/pure/arguments.ts";
 import { encodeStored } from "../../../store/values.ts";
 import { jsonRule } from "../../../store/value_limits.ts";
 import { MAX_MESSAGE_LENGTH } from "../core/limits.ts";
@@ -22,7 +22,6 @@ import { assertChannelName, callbacksOf } from "./arguments.ts";
 import type { Channel, SubscribeOptions } from "./types.ts";
 import type { Caller } from "../../../coordination/engine.ts";
 import { MemberChannels } from "./member_channels.ts";
-import { warnIgnored } from "../../../../kit/ignored_options.ts";
 
 const NO_OPTIONS = Object.freeze({});
 const CALL_OPTIONS = ["signal"];
@@ -54,7 +53,7 @@ const CALL_OPTIONS = ["signal"];
  * ```
  */
 export function channel<T = unknown>(cluster: Cluster | ClusterClient, name: string): Channel<T> {
-  warnIgnored("channel", arguments[2]);
+  assertNoOptions("use a channel", arguments[2]);
   if (isClient(cluster, "use a channel")) return cluster.channel<T>(name);
   return channelOf(internalsOf(cluster, "use a channel"), name);
 }

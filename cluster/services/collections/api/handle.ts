@@ -19,6 +19,9 @@ import { type PolicyHandle, policyHandleOf } from "../../../store/caller/policy_
 import type { Listing } from "../../../store/caller/prefix_calls.ts";
 import { describeConsumer } from "../../../store/core/memory/consumers.ts";
 import { storeNamespace } from "../../../store/core/keys.ts";
+import { CallTimeout } from "../../../store/call_timeout.ts";
+import { assertNoExtra, selectedPrefix } from "../../../store/selectors.ts";
+import { typeOf } from "../../../store/value_forms.ts";
 import { ACTION, assertAvailable, COLLECTION_CALLS, type CollectionCalls } from "../calls.ts";
 import {
   type Command,
@@ -39,7 +42,7 @@ export const SIGNAL: readonly string[] = ["signal"];
 export const NO_OPTIONS: Readonly<Record<never, never>> = Object.freeze({});
 
 /** For {@link EarlyCalls.wrap}. */
-export const COMMON_METHODS = { size: 1, touch: 1, delete: 1, clear: 0, list: "scan" } as const;
+const COMMON_METHODS = { size: 1, touch: 1, delete: 1, clear: 0, list: "scan" } as const;
 
 export function invalid(rule: string, value: unknown, Type: ErrorConstructor = TypeError): never {
   throw new Type(misuse(ACTION, rule, shown(value)));
@@ -76,10 +79,10 @@ export function checkedItems<T>(items: readonly T[], encode: (item: T) => string
 
 export function checkOptions(options: unknown, known: readonly string[]): void {
   if (options === NO_OPTIONS) return;
-  if (typeof options !== "object" || options === null) {
+  if ((options as object | null)?.constructor !== Object && typeOf(options) !== "Object") {
     invalid("'options' must be an object", options);
   }
-  assertKnown(ACTION, options, known);
+  assertKnown(ACTION, options as object, known);
   const { reverse = false } = options as { readonly reverse?: unknown };
   if (typeof reverse !== "boolean") invalid("'reverse' must be true or false", reverse);
 }
@@ -96,12 +99,13 @@ function checkedTtlMs(ttlMs: unknown): number | undefined {
 
 /** Validates and sends the calls of one handle. */
 export class Handle {
-  readonly internals: HostInternals;
+  readonly #internals: HostInternals;
   /** Names it in messages, such as `the lists "inbox"`. */
   readonly subject: string;
   /** Every method of the handle can reach this. */
   readonly policy: PolicyHandle;
   readonly #host: StoreHost<Caller>;
+  readonly #timeout: CallTimeout | undefined;
   readonly #store: string;
   readonly #namespace: string;
   readonly #ttlMs: number | undefined;
@@ -118,7 +122,7 @@ export class Handle {
     options: CollectionOptions = NO_OPTIONS,
   ) {
     const ofClient = clientInternalsOf(host, ACTION);
-    const internals = this.internals = ofClient
+    const internals = this.#internals = ofClient
       ? ofThisRelease(ofClient, ACTION)
       : internalsOf(host, ACTION);
     internals.assertConsensus?.(ACTION);
@@ -126,8 +130,8 @@ export class Handle {
     if (!isName || name === "" || name.includes("\0")) {
       invalid(`its name must have 1 to ${MAX_COLLECTION_NAME_LENGTH} characters, and no NUL`, name);
     }
-    checkOptions(options, ["ttlMs", "maxBytes", "persist"]);
-    const { maxBytes, persist } = options;
+    checkOptions(options, ["ttlMs", "maxBytes", "persist", "timeoutMs"]);
+    const { maxBytes, persist, timeoutMs } = options;
     if (persist !== undefined && typeof persist !== "boolean") {
       invalid("'persist' must be true or false", persist);
     }
@@ -141,6 +145,9 @@ export class Handle {
     this.#store = kindPrefix + name;
     this.#namespace = storeNamespace(this.#store);
     this.subject = describeConsumer(this.#namespace);
+    this.#timeout = timeoutMs === undefined
+      ? undefined
+      : new CallTimeout(this.#host, this.subject, timeoutMs);
     const policy = (maxBytes ?? persist) === undefined
       ? undefined
       : { evict: undefined, maxBytes, persist };
@@ -189,6 +196,23 @@ export class Handle {
     return host.waiting(result.then((result) => decode(this.#checked(result))));
   }
 
+  /**
+   * Returns the frozen handle, whose calls wait for the member's start and have the timeout.
+   *
+   * @param positions The position of the options of each method that only this kind has.
+   */
+  finish<T extends Collections>(
+    methods: T,
+    positions: Readonly<Record<Exclude<keyof T, keyof Collections>, number>>,
+    converting?: readonly (keyof T)[],
+  ): T {
+    const all = { ...COMMON_METHODS, ...positions }, timeout = this.#timeout;
+    const limited = timeout?.wrap(methods, all) ?? methods;
+    return Object.freeze(
+      this.#internals.early?.wrap(limited, all as never, converting, timeout?.ms) ?? limited,
+    );
+  }
+
   /** The methods that both kinds have. */
   get commonMethods(): Collections {
     const isPositive = (result: string) => Number(result) > 0;
@@ -206,8 +230,9 @@ export class Handle {
         checkOptions(options, SIGNAL);
         return await this.run(key, { type: "delete" }, options, isPositive);
       },
-      clear: async (options = NO_OPTIONS) => {
-        const prefix = this.#prefixOf(options), { context } = this, { signal } = options;
+      clear: async (options = NO_OPTIONS, ...extra: unknown[]) => {
+        assertNoExtra(ACTION, extra, "clear({ prefix })");
+        const prefix = this.#prefixOf(options, "clear"), { context } = this, { signal } = options;
         return await delivered(
           this.#host,
           context,
@@ -220,7 +245,7 @@ export class Handle {
   }
 
   async *#list(options: PrefixOptions): AsyncGenerator<string> {
-    const prefix = this.#prefixOf(options), { signal }: CallOptions = options;
+    const prefix = this.#prefixOf(options, "list"), { signal }: CallOptions = options;
     const { length } = headerKeyOf(this.#namespace, "");
     let remaining: Listing["remaining"] | undefined;
     while (remaining?.length !== 0) {
@@ -235,10 +260,10 @@ export class Handle {
     }
   }
 
-  #prefixOf(options: PrefixOptions): string {
-    checkOptions(options, ["prefix", "signal"]);
+  #prefixOf(options: PrefixOptions, method: "list" | "clear"): string {
+    const prefix = selectedPrefix(ACTION, method, options);
     assertAvailable(this.context);
-    return headerKeyOf(this.#namespace, checkedName("'prefix'", options.prefix ?? ""));
+    return headerKeyOf(this.#namespace, checkedName("'prefix'", prefix));
   }
 
   #checked(result: string): string {

@@ -4,15 +4,7 @@ import { LIST_PREFIX } from "../../../store/core/keys.ts";
 import { jsonRule } from "../../../store/value_limits.ts";
 import { decodeValue, encodeStored, MAX_VALUE_LENGTH } from "../../../store/values.ts";
 import { linesOf } from "../core/commands.ts";
-import {
-  checkedCount,
-  checkedItems,
-  checkOptions,
-  COMMON_METHODS,
-  Handle,
-  invalid,
-  NO_OPTIONS,
-} from "./handle.ts";
+import { checkedCount, checkedItems, checkOptions, Handle, invalid, NO_OPTIONS } from "./handle.ts";
 import type { CollectionOptions, Lists } from "./types.ts";
 
 const PUSH_OPTIONS = ["maxLength", "ttlMs", "id", "signal"];
@@ -90,6 +82,5 @@ export function lists<T = unknown>(
       return await handle.run(key, command, options, Number);
     },
   };
-  const positions = { ...COMMON_METHODS, push: 2, shift: 2, range: 1, drop: 2 };
-  return Object.freeze(handle.internals.early?.wrap(methods, positions, ["push"]) ?? methods);
+  return handle.finish(methods, { push: 2, shift: 2, range: 1, drop: 2 }, ["push"]);
 }

@@ -111,7 +111,7 @@ const SETS = {
     (redis, { key, items }) => redis.zrem(key, ...items),
   ],
   removeRange: [
-    (all, { key, min, max }) => all.removeRange(key, { min, max }),
+    (all, { key, min = -Infinity, max = Infinity }) => all.removeRange(key, { min, max }),
     (redis, { key, min = -Infinity, max = Infinity }) =>
       redis.zremrangebyscore(key, boundOf(min), boundOf(max)),
   ],
@@ -138,7 +138,7 @@ const SETS = {
     (redis, { limit: _, ...given }) => rangeOf(redis, given),
   ],
   take: [
-    (all, { key, count, max }) => all.take(key, count, { max }),
+    (all, { key, count, max = Infinity }) => all.take(key, count, { max }),
     async (redis, { key, count, max }) => {
       const { length } = await rangeOf(redis, { key, max, limit: count });
       return rowsOf(await redis.zpopmin(key, length));

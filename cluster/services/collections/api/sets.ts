@@ -2,13 +2,14 @@ import type { ClusterClient } from "../../../client/client.ts";
 import type { Cluster } from "../../../cluster.ts";
 import type { CallOptions } from "../../../../kit/calls.ts";
 import { SET_PREFIX } from "../../../store/core/keys.ts";
+import { assertNoExtra, assertSelectors } from "../../../store/selectors.ts";
+import { ACTION } from "../calls.ts";
 import type { Bounds, Row } from "../core/commands.ts";
 import {
   checkedCount,
   checkedItems,
   checkedName,
   checkOptions,
-  COMMON_METHODS,
   Handle,
   invalid,
   NO_OPTIONS,
@@ -79,8 +80,9 @@ export function sets(
       } as const;
       return await handle.run(key, command, options, Number);
     },
-    async removeRange(key, bounds) {
-      checkOptions(bounds, ["min", "max", "signal"]);
+    async removeRange(key, bounds, ...extra: unknown[]) {
+      assertSelectors(ACTION, bounds, ["min", "max"]);
+      assertNoExtra(ACTION, extra, "removeRange(key, { min, max })");
       return await handle.run(key, { type: "removeRange", ...boundsOf(bounds) }, bounds, Number);
     },
     has: async (key, item, options = NO_OPTIONS) => await read(key, item, options, Boolean),
@@ -99,7 +101,7 @@ export function sets(
       return await handle.run(key, command, options, decodeRows);
     },
     async take(key, count, options = NO_OPTIONS) {
-      checkOptions(options, ["max", "id", "signal"]);
+      assertSelectors(ACTION, options, ["max"], ["id", "signal"]);
       const { min, max } = boundsOf(options);
       const checked = checkedCount("count", count);
       const command = { type: "take", count: min === undefined ? checked : 0, max } as const;
@@ -107,9 +109,7 @@ export function sets(
     },
   };
   const positions = { add: 2, remove: 2, removeRange: 1, has: 2, score: 2, range: 1, take: 2 };
-  return Object.freeze(
-    handle.internals.early?.wrap(methods, { ...COMMON_METHODS, ...positions }) ?? methods,
-  );
+  return handle.finish(methods, positions);
 }
 
 function checkedItem(item: unknown): string {

@@ -9,6 +9,8 @@ import type { CallOptions } from "../../../../kit/calls.ts";
 export interface CollectionOptions {
   /** For this handle's `push`, `add` and `touch`, unless the call has its own. @default {the deadline stays} */
   readonly ttlMs?: number | undefined;
+  /** How long each of this handle's calls may wait, in ms, as for a store. It does not limit `clear` and `removeRange`. @default {30_000} */
+  readonly timeoutMs?: number | undefined;
   /** The memory that all collections of this name may take on one member. It applies in the whole cluster. @default {Infinity} */
   readonly maxBytes?: number | undefined;
   /** With `postgres({ persist: true })`: whether the database keeps them. It applies in the whole cluster. @default {true} */
@@ -29,8 +31,8 @@ export interface TouchOptions extends CallOptions {
 
 /** Options of `list` and `clear`. */
 export interface PrefixOptions extends CallOptions {
-  /** Only keys that begin with this. @default {""} */
-  readonly prefix?: string | undefined;
+  /** Only keys that begin with this. Omit it to select all: `undefined` causes a `TypeError`, and so does `""` in `clear`. */
+  readonly prefix?: string;
 }
 
 /**
@@ -95,7 +97,7 @@ export interface AddOptions extends IdOptions, TouchOptions {
   readonly score?: number | undefined;
 }
 
-/** Inclusive bounds of scores. */
+/** Inclusive bounds of scores. In `removeRange` and `take`, a bound that is present but `undefined` causes a `TypeError`. */
 export interface ScoreBounds extends CallOptions {
   /** The lowest score. @default {-Infinity} */
   readonly min?: number | undefined;

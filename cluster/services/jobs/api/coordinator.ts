@@ -3,7 +3,7 @@ import { CALL_TIMEOUT_MS } from "../../../coordination/core/timing.ts";
 import { assertName } from "../core/names.ts";
 import { consensusInternals, requestLeaderOf } from "./access.ts";
 import { assertRange } from "../../../../kit/pure/arguments.ts";
-import { warnIgnored } from "../../../../kit/ignored_options.ts";
+import { assertNoOptions } from "../../../../kit/pure/arguments.ts";
 
 /** What node-cron asks before each run of a task that is `distributed`. */
 export interface RunCoordinator {
@@ -39,7 +39,7 @@ const MIN_TIMEOUT_MS = 1_000;
  * @throws {ClusterError} `noAgreement` with `gossip()`.
  */
 export function coordinator(cluster: Cluster): RunCoordinator {
-  warnIgnored("coordinator", arguments[1]);
+  assertNoOptions("create a coordinator", arguments[1]);
   const { running, early } = consensusInternals(cluster, ACTION);
   return Object.freeze({
     async shouldRun(name: string, ttlMs: number): Promise<boolean> {

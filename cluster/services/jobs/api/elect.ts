@@ -2,7 +2,7 @@ import type { Cluster } from "../../../cluster.ts";
 import type { Held } from "../../../coordination/leaderships.ts";
 import { assertFunction } from "../../../../kit/pure/arguments.ts";
 import { declare } from "./access.ts";
-import { warnIgnored } from "../../../../kit/ignored_options.ts";
+import { assertNoOptions } from "../../../../kit/pure/arguments.ts";
 
 const ACTION = "declare a singleton";
 
@@ -36,7 +36,7 @@ const ACTION = "declare a singleton";
  * @throws {ClusterError} `noAgreement` with `gossip()`.
  */
 export function elect(cluster: Cluster, name: string, task: (lead: Held) => unknown): Disposable {
-  warnIgnored("elect", arguments[3]);
+  assertNoOptions("elect a singleton", arguments[3]);
   assertFunction(ACTION, "task", task);
   return declare(cluster, ACTION, { kind: "duty", name }, { run: (held) => task(held) });
 }

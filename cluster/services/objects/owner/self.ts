@@ -1,5 +1,6 @@
 import { ClusterError } from "../../../coordination/errors.ts";
 import { misuse } from "../../../../kit/pure/options.ts";
+import { assertNoExtra } from "../../../store/selectors.ts";
 import type { ObjectSocket, ObjectStorage, Self } from "../types.ts";
 import { assertName } from "../values.ts";
 import { ActivationStorage } from "./storage.ts";
@@ -82,8 +83,10 @@ export class ObjectSelf implements Self {
   }
 
   get destroy(): Self["destroy"] {
-    return () => {
-      this.#assertHasStorage("destroy an object");
+    return (...extra: unknown[]) => {
+      const action = "destroy an object";
+      this.#assertHasStorage(action);
+      assertNoExtra(action, extra, "destroy(), which deletes all data of this object");
       this.storage.clear();
       for (const name of this.#dueTimes().keys()) this.#activation.writeAlarm(name, undefined);
     };

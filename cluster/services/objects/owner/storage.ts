@@ -1,8 +1,14 @@
-import { assertBoolean, assertOptions, assertRange } from "../../../../kit/pure/arguments.ts";
+import {
+  assertBoolean,
+  assertOptions,
+  assertRange,
+  assertString,
+} from "../../../../kit/pure/arguments.ts";
 import { misuse } from "../../../../kit/pure/options.ts";
 import { patternWarningOf, shown } from "../../../../kit/pure/words.ts";
 import { ClusterError } from "../../../coordination/errors.ts";
 import { APPEND_MARK } from "../../../store/core/keys.ts";
+import { assertNoExtra } from "../../../store/selectors.ts";
 import { decodeValue } from "../../../store/values.ts";
 import { appendRecordOf, storageGroupOf } from "../stored_format.ts";
 import { MIB } from "../limits.ts";
@@ -78,8 +84,9 @@ export class ActivationStorage implements ObjectStorage {
     return names.values().map((name, at): [string, V] => [name, decodeValue(texts[at]!) as V]);
   }
 
-  set(name: string, value: unknown): void {
+  set(name: string, value: unknown, ...extra: unknown[]): void {
     const action = "store a value";
+    assertNoExtra(action, extra, "set(name, value), and an alarm for expiry");
     this.#activation.assertActive(action);
     assertName(action, "name", name);
     const text = encodeSized(action, this.#object, value, MAX_VALUE_BYTES);
@@ -111,8 +118,11 @@ export class ActivationStorage implements ObjectStorage {
     this.set(this.#appended.next, value);
   }
 
-  delete(name: string): void {
-    this.#activation.assertActive("delete a value");
+  delete(name: string, ...extra: unknown[]): void {
+    const action = "delete a value";
+    this.#activation.assertActive(action);
+    assertString(action, "name", name);
+    assertNoExtra(action, extra, "delete(name) for each name");
     const bytes = this.#bytesOf(name);
     if (!this.#encoded.delete(name)) return;
     this.#sorted?.delete(name);
@@ -123,8 +133,10 @@ export class ActivationStorage implements ObjectStorage {
     this.#writeMarks();
   }
 
-  clear(): void {
-    this.#activation.assertActive("delete values");
+  clear(...extra: unknown[]): void {
+    const action = "delete values";
+    this.#activation.assertActive(action);
+    assertNoExtra(action, extra, "clear() for all, or delete(name) for each of entries(prefix)");
     if (this.#encoded.size <= MAX_CLEARED_ENTRIES) {
       this.#sorted = undefined;
       for (const name of this.#encoded.keys()) this.delete(name);

@@ -228,7 +228,7 @@ describe("the data of a task", () => {
     const tasks = queue(a, "q", { keepResultMs: 1_000 });
     tasks.work((
       { data, attempt },
-    ) => (data?.list.push(attempt), assert(attempt > 1), [data?.list, typeof data]));
+    ) => (data?.list.push(attempt), assert(attempt > 1), [data?.list ?? null, typeof data]));
     const run = async (data) => tasks.result(await tasks.add(data, { delayMs: -5, backoffMs: 0 }));
     assertEquals([await run(), await run({ list: [] })], [[null, "undefined"], [[2], "object"]]);
   });

@@ -1,10 +1,9 @@
 // @ts-nocheck: test code
 import { assert, assertEquals, assertThrows } from "@std/assert";
 import * as fc from "fast-check";
-import { Buffer } from "node:buffer";
 import { describe, it } from "node:test";
 import { isQueuePolicy } from "../../../coordination/core/reducer/queues.ts";
-import { decodeMutable, encodeValue } from "../../../store/values.ts";
+import { decodeMutable } from "../../../store/values.ts";
 import { policyOf } from "./arguments.ts";
 import { MAX_DETAILS_LENGTH } from "../core/commands.ts";
 import { encodeData } from "./data.ts";
@@ -23,34 +22,28 @@ const anything = fc.anything({
 const RUNS = { seed: 46, numRuns: 300 };
 
 describe("the data of a task", () => {
-  it("is encoded as in a store, if that accepts it", async () => {
-    await fc.assert(
-      fc.property(anything, (part) => {
-        const value = [part, Buffer.from("a")];
-        const text = encodeData(value);
-        let stored = text;
-        try {
-          stored = encodeValue(value);
-        } catch { /* It takes its JSON form. */ }
-        assertEquals([text, decodeMutable(text)[1]], [stored, value[1]]);
-      }),
-      RUNS,
-    );
-  });
-
-  it("takes its JSON form otherwise", () => {
+  it("takes its JSON form if that keeps its content, and is refused otherwise", () => {
     class Mail {
       to = new URL("mailto:ada@example.com");
       $bytes = "no tag";
       send = () => {};
     }
     for (
-      const value of [new Mail(), NaN, [undefined, Symbol(), Infinity, Object("a")], {
+      const value of [new Mail(), [Object("a")], {
         id: { toJSON: () => new Mail() },
       }, { toJSON: () => null }]
     ) {
       assertEquals(decodeMutable(encodeData(value)), JSON.parse(JSON.stringify(value)));
     }
+    const lost = [
+      NaN,
+      Promise.resolve(1),
+      new ArrayBuffer(1),
+      new Headers(),
+      [undefined],
+      () => {},
+    ];
+    for (const value of lost) assertThrows(() => encodeData({ value }), TypeError, "value.value");
     assertEquals(
       decodeMutable(encodeData(
         new class {

@@ -145,13 +145,19 @@ export function queueClientOf<T, R = unknown>(
       const sent = queues.command(partition, { type, queue, name }, { signal });
       if (await deliver(sent, options) === "true") changed.add(name);
     };
+    const find = async () =>
+      (await host.waiting(queues.query<string[]>({ type: "find", queue, id }, options))).flat();
     if (key !== undefined) await send(taskName(id, key));
-    else {
-      const names = await host.waiting(
-        queues.query<string[]>({ type: "find", queue, id }, options),
-      );
-      await Promise.all(names.flat().map(send));
-    }
+    else if (type === "remove" && "key" in options) {
+      // `failed()` yields this for a task without a key. It must not select those of every key.
+      const name = taskName(id, undefined);
+      await send(name);
+      if (changed.size === 0 && (await find()).some((found) => found !== name)) {
+        throw new TypeError(
+          `Cannot ${action} as 'key' is undefined, and the task has one: pass it, or omit the option to select every key`,
+        );
+      }
+    } else await Promise.all((await find()).map(send));
     return changed.size > 0;
   }
 
@@ -177,7 +183,7 @@ export function queueClientOf<T, R = unknown>(
         backoffMs,
         priority,
         onDuplicate,
-        data: encodeData(value, context.logger, queue),
+        data: encodeData(value, queue),
       } as const;
       const partition = host.partition(placementOf(command.name));
       const added = context.connect(QUEUES).add(

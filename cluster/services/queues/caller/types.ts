@@ -162,7 +162,7 @@ export interface QueueClient<T> {
   /**
    * Adds a task, and resolves to its id once that is committed.
    *
-   * @param data It may be absent. The types that a store accepts are kept; other values, such as class instances, take their JSON form.
+   * @param data It may be absent. It follows the rules of a store's values: one whose content would be lost causes a `TypeError`.
    * @throws {ClusterError} `tooLarge` above 1 MiB as JSON; `full`; `overloaded`; `duplicate`.
    */
   add(data: T, options?: AddOptions): Promise<string>;

@@ -5,7 +5,6 @@ import { decodeMutable } from "../../../store/values.ts";
 import type { TaskHandler } from "./task_handler.ts";
 import type { Held } from "../../../coordination/leaderships.ts";
 import { callGuarded } from "../../../../kit/guard.ts";
-import type { Logger } from "../../../../kit/logger.ts";
 import type { Pacer } from "../../../../kit/scheduling/pacer.ts";
 
 /**
@@ -41,7 +40,7 @@ export interface RelayedTasks {
 /** Wraps a user's handler in a runner, which decodes the task and encodes its result. */
 export function runnerOf(
   handler: TaskHandler<unknown>,
-  { wallMs, logger }: { readonly wallMs: () => number; readonly logger: Logger },
+  { wallMs }: { readonly wallMs: () => number },
   relayed?: RelayedTasks,
 ): TaskRunner {
   return async (name, attempt, token, data, keepsResult, startByMs, abort, onStart) => {
@@ -66,7 +65,7 @@ export function runnerOf(
           },
         }),
       );
-      return keepsResult ? encodeResult(returned, logger) : undefined;
+      return keepsResult ? encodeResult(returned) : undefined;
     } finally {
       if (relayed?.running.delete(abort)) paceSlot(relayed.pacer, relayed.holdSlots);
     }

@@ -5,8 +5,8 @@
  * @module
  */
 import { setMaxListeners } from "node:events";
-import type { Clock } from "../kit/clock.ts";
-import { detached } from "../kit/context.ts";
+import type { Clock } from "../../kit/clock.ts";
+import { detached } from "../../kit/context.ts";
 
 const MAX_TICK_MS = 50;
 

@@ -1,0 +1,205 @@
+// @ts-nocheck: test code
+import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
+import { describe, it } from "node:test";
+import { ClusterError } from "../mod.ts";
+import { objects } from "../services/objects/mod.ts";
+import { clusterOf, range } from "./_harness.ts";
+import { runtimeOf } from "./wal/_harness.ts";
+import {
+  channel,
+  during,
+  exclusive,
+  lists,
+  memberOnly,
+  queue,
+  sets,
+} from "../../tests/support/callers.ts";
+
+/** Returns the call's error or value, and the virtual time that it took. */
+async function timed(member, call) {
+  const { clock } = runtimeOf(member), startMs = clock.now();
+  const outcome = await call().catch((error) => error.reason ?? error);
+  return [outcome, clock.now() - startMs];
+}
+
+describe("a call that deletes or lists", () => {
+  it("refuses a selector that would select everything", async () => {
+    const { members: [a] } = await clusterOf("a");
+    const [store, list, set] = [a.store("s"), lists(a, "l"), sets(a, "s")];
+    await Promise.all([store.set("k", 1), list.push("k", [1]), set.add("k", ["x"])]);
+    for (const handle of [store, list, set]) {
+      for (const options of [{ prefix: undefined }, { prefix: null }, [], /k/, "k"]) {
+        await assertRejects(() => handle.clear(options), TypeError, "prefix");
+        await assertRejects(() => Array.fromAsync(handle.list(options)), TypeError, "prefix");
+      }
+      await assertRejects(() => handle.clear({ prefix: "" }), TypeError, "is empty");
+      await assertRejects(() => handle.clear({}, "k"), TypeError, "too many");
+      for (const second of ["other", ["other"], { ttlMs: 1 }]) {
+        await assertRejects(() => handle.delete("k", second), TypeError);
+      }
+      assertEquals((await Array.fromAsync(handle.list({ prefix: "" }))).length, 1);
+    }
+    for (const bounds of [{ max: undefined }, { min: undefined, max: 1 }, [], undefined]) {
+      await assertRejects(() => set.removeRange("k", bounds), TypeError);
+    }
+    await assertRejects(() => set.take("k", 1, { max: undefined }), TypeError, "'max'");
+    assertEquals((await set.range("k", { max: undefined })).length, 1);
+    const cleared = [store.clear({ signal: undefined }), list.clear(), set.removeRange("k", {})];
+    assertEquals(await Promise.all(cleared), [1, 1, 1]);
+  });
+
+  it("removes no task of another key if the key is undefined", async () => {
+    const { members: [a] } = await clusterOf("a");
+    const tasks = queue(a, "q");
+    await Promise.all([tasks.add(1, { id: "t" }), tasks.add(2, { id: "t", key: "bob" })]);
+    assertEquals(await tasks.remove("t", { key: undefined }), true);
+    await assertRejects(() => tasks.remove("t", { key: undefined }), TypeError, "'key'");
+    assertEquals(await tasks.remove("t"), true);
+    assertEquals(await tasks.remove("t", { key: undefined }), false);
+  });
+
+  it("in an object refuses an argument that it does not take", async () => {
+    const { members: [a] } = await clusterOf("a");
+    const object = objects(a, "o", ({ storage, destroy }) => ({
+      check() {
+        storage.set("b:1", 1);
+        assertThrows(() => storage.clear("a:"), TypeError, "entries(prefix)");
+        assertThrows(() => storage.clear(undefined), TypeError);
+        assertThrows(() => destroy("a:"), TypeError);
+        assertThrows(() => storage.delete(["b:1"]), TypeError);
+        assertThrows(() => storage.delete("b:1", "b:2"), TypeError);
+        assertThrows(() => storage.set("b:2", 1, { ttlMs: 1 }), TypeError, "alarm");
+        return storage.size;
+      },
+    })).get("k");
+    assertEquals(await object.check(), 1);
+  });
+});
+
+describe("a store", () => {
+  it("refuses an unknown option, and names the right one", async () => {
+    const { members: [a] } = await clusterOf("a");
+    const store = a.store("s");
+    const hints = [
+      [{ ttl: 1 }, "is 'ttlMs'"],
+      [{ EX: 1 }, "is 'ttlMs'"],
+      [{ NX: true }, "add()"],
+      [{ XX: true }, "update()"],
+      [{ confrim: "all" }, "mean 'confirm'"],
+      [60, "{ ttlMs }"],
+      [new Date(), "{ ttlMs }"],
+    ];
+    for (const [options, hint] of hints) {
+      for (const method of ["set", "add", "increment"]) {
+        await assertRejects(() => store[method]("k", 1, options), TypeError, hint);
+      }
+    }
+    for (const method of ["update", "getOrSet"]) {
+      await assertRejects(() => store[method]("k", () => 1, { ttl: 1 }), TypeError, "'ttlMs'");
+    }
+    await assertRejects(() => store.get("k", { form: "leader" }), TypeError, "mean 'from'");
+    assertThrows(() => a.store("s", { ttl: 1 }), TypeError, "is 'ttlMs'");
+    assertEquals(await store.get("k"), undefined);
+  });
+
+  it("that is a cache fails at once without a majority, and getOrSet computes", async () => {
+    const { world, members: [a] } = await clusterOf("abc");
+    const cache = a.store("pages", { evict: "lru" });
+    await cache.set("k", "cached");
+    world.split(["a"], ["b", "c"]);
+    await world.advance(15_000);
+    const uncommitted = a.store("new", { evict: "lru" });
+    for (const call of [() => cache.get("k"), () => uncommitted.set("k", 1)]) {
+      const [reason, tookMs] = await timed(a, call);
+      assert(reason === "noMajority" && tookMs < 1_500, `${reason} after ${tookMs} ms`);
+    }
+    const load = (i) => cache.getOrSet("miss", () => i);
+    const [values, tookMs] = await timed(a, () => Promise.all(range(50).map(load)));
+    assertEquals([values, tookMs < 200], [range(50), true]);
+    const [reason, waitedMs] = await timed(a, () => a.store("other").getOrSet("k", () => 1));
+    assertEquals([reason, waitedMs >= 5_000], ["noMajority", true]);
+    world.split();
+    await world.advance(15_000);
+    assertEquals([await cache.get("k"), await cache.get("miss")], ["cached", undefined]);
+  });
+
+  it("that is a cache returns a value that an outage keeps from being stored", async () => {
+    const { world, members: [a] } = await clusterOf("abc");
+    let computations = 0;
+    const compute = () => (world.split(["a"], ["b", "c"]), ++computations);
+    assertEquals(await a.store("pages", { evict: "lru" }).getOrSet("k", compute), 1);
+  });
+});
+
+describe("timeoutMs of a handle", () => {
+  it("limits the calls of stores, lists and sets, but no computation", async () => {
+    const { world, members: [a] } = await clusterOf("abc");
+    const options = { timeoutMs: 300 }, { clock } = runtimeOf(a);
+    const [store, list, set] = [
+      a.store("s", options),
+      lists(a, "l", options),
+      sets(a, "s", options),
+    ];
+    const slow = () => during(a, new Promise((done) => clock.setTimer(1_000, () => done(1))));
+    assertEquals(await store.getOrSet("k", slow), 1);
+    assertEquals(await Array.fromAsync(store.list()), [["k", 1]]);
+    await assertRejects(() => store.set("k", 1, 60), TypeError);
+    await assertRejects(() => set.take("k", 1, { max: undefined }), TypeError);
+    await assertRejects(() => store.get("k", { signal: AbortSignal.abort() }), DOMException);
+    assertThrows(() => lists(a, "l", { timeoutMs: 0 }), RangeError, "'timeoutMs'");
+    world.split(["a"], ["b", "c"]);
+    await world.advance(3_000);
+    const calls = [
+      () => store.get("k"),
+      () => store.update("k", () => 2),
+      () => store.getOrSet("k", () => 2),
+      () => Array.fromAsync(store.list()),
+      () => list.push("k", [1]),
+      () => set.has("k", "x"),
+    ];
+    for (const [reason, tookMs] of await Promise.all(calls.map((call) => timed(a, call)))) {
+      assert(reason === "timeout" && tookMs >= 300 && tookMs < 400, `${reason}, ${tookMs} ms`);
+    }
+    assertEquals(await a.store("c", { ...options, evict: "lru" }).getOrSet("k", () => 3), 3);
+  });
+});
+
+describe("exclusive()", () => {
+  it("rejects with the work's result if another holder may have run meanwhile", async () => {
+    const { world, members: [a, b] } = await clusterOf("abc");
+    const paid = Promise.withResolvers();
+    const first = exclusive(a, "ticket", () => paid.promise, { leaseMs: 2_000 }).catch((e) => e);
+    await world.advance(500);
+    world.split(["a"], ["b", "c"]);
+    assertEquals(await exclusive(b, "ticket", () => "sold"), "sold");
+    world.split();
+    await world.advance(15_000);
+    paid.resolve("sold too");
+    const error = await during(a, first);
+    assert(error instanceof ClusterError);
+    assertEquals([error.reason, error.outcome, error.result], ["gone", "unknown", "sold too"]);
+  });
+
+  it("resolves if a shutdown lets the work finish", memberOnly("leases"), async () => {
+    const { world, members: [a] } = await clusterOf("abc");
+    const paid = Promise.withResolvers();
+    const sold = exclusive(a, "ticket", () => paid.promise);
+    await world.advance(500);
+    const closed = a.close();
+    paid.resolve("sold");
+    assertEquals((await Promise.all([sold, closed]))[0], "sold");
+  });
+});
+
+describe("publish()", () => {
+  it("resolves when a new member's message has left it", memberOnly("delivery"), async () => {
+    const { world, members: [a, b] } = await clusterOf("abc");
+    const heard = [];
+    await channel(a, "news").subscribe((message) => void heard.push(message));
+    await world.advance(1_000);
+    await channel(b, "news").publish("last words");
+    world.pause("b", 20_000);
+    await world.advance(1_000);
+    assertEquals(heard, ["last words"]);
+  });
+});
