@@ -252,6 +252,7 @@ import "../cluster/store/local_reads_test.ts";
 import "../cluster/store/memory/cgroup_test.ts";
 import "../cluster/store/memory/collector_test.ts";
 import "../cluster/store/prefixes_test.ts";
+import "../cluster/store/refusals_test.ts";
 import "../cluster/store/server/comparisons_test.ts";
 import "../cluster/store/server/drain_test.ts";
 import "../cluster/store/server/follower_test.ts";
