@@ -78,7 +78,10 @@ interface Renewal extends Requester {
 /** One controller term. `nowMs` is always monotonic. */
 export class ControllerTerm {
   readonly #leaseMs: number;
-  readonly #beganMs: number;
+  /** The wall time of this term's first decision. */
+  #firstWallMs: number | undefined;
+  /** The members that have renewed in this term. */
+  readonly #heard = new Set<MemberId>();
   readonly #shortfall = new ShortfallTracker();
   readonly #sessions: ExpiryTracker<number>;
   readonly #down: ExpiryTracker<string>;
@@ -108,7 +111,6 @@ export class ControllerTerm {
     nowMs: number,
   ) {
     this.#leaseMs = leaseMs;
-    this.#beganMs = nowMs;
     const { renewalMs } = timingOf(leaseMs);
     this.#sessions = new ExpiryTracker(leaseMs, renewalMs, nowMs);
     this.#down = new ExpiryTracker(evictAfterMs, renewalMs, nowMs);
@@ -155,6 +157,7 @@ export class ControllerTerm {
       return this.#nameConflict(record, requester.processId, nowMs);
     }
     this.#quarantines.renewed(record.id, requester.unreachable ?? [], nowMs);
+    trimOldest(this.#heard.add(record.id), MAX_REMEMBERED);
     if (requester.uncompared) this.#uncompared.add(record.session);
     else this.#uncompared.delete(record.session);
     if (record.onProbation && !requester.profile.onProbation) this.#established.add(record);
@@ -190,6 +193,7 @@ export class ControllerTerm {
 
   /** The fields that a `join` or `open` must keep, since each replaces the member's record. */
   annotations(state: State, member: MemberId, wallMs: number): Annotations {
+    this.#firstWallMs ??= Math.round(wallMs);
     const { joinedMs } = memberNamed(state, nameOf(member)) ?? { joinedMs: Math.round(wallMs) };
     const shortfall = this.#shortfall.current(state);
     return { ...joinedMs !== undefined && { joinedMs }, ...shortfall && { shortfall } };
@@ -271,6 +275,7 @@ export class ControllerTerm {
     mayPlace: boolean = true,
   ): Command | undefined {
     if (state.cluster === "") return undefined;
+    this.#firstWallMs ??= Math.round(wallMs);
     this.#extensions.prune(state);
     const live = new Map<number, MemberRecord>();
     const down: MemberRecord[] = [];
@@ -299,9 +304,10 @@ export class ControllerTerm {
     if (revoked !== undefined) return revoked;
     if (gone !== undefined) {
       const member = memberOf(state, gone)!;
-      // A re-bootstrap ends sessions without a time.
-      const { lastSeenMs = wallMs - (nowMs - this.#beganMs) } = member;
-      this.#shortfall.evicting(state, member, lastSeenMs - CLOCK_SLACK_MS, this.#leaseMs);
+      // A member that this term has never heard crashed before it, and so before all its joins.
+      const latestMs = this.#heard.has(gone) ? Infinity : this.#firstWallMs;
+      const crashMs = Math.min(member.lastSeenMs ?? Infinity, latestMs);
+      this.#shortfall.evicting(state, member, crashMs, this.#leaseMs, latestMs);
     }
     // The record comes first, so that no state between it and the eviction looks healthy.
     const annotation = this.#shortfall.next(state);
@@ -359,8 +365,6 @@ export class ControllerTerm {
 }
 
 const MAX_REMEMBERED = 1_024;
-/** The last contact of an inherited session is the start of the term, and a replacement can join in that millisecond. */
-const CLOCK_SLACK_MS = 50;
 
 function otherSettings(state: State, { partitions, hash }: Requester): Verdict | undefined {
   const { length } = state.partitions;

@@ -56,11 +56,18 @@ export class ShortfallTracker {
    *
    * @param crashMs When it crashed, at the earliest. Members that joined later are replacements.
    * @param togetherMs Members that started or crashed within this long of it did so together.
+   * @param latestMs Members that joined from then on are replacements in any case.
    */
-  evicting(state: State, gone: MemberRecord, crashMs: number, togetherMs: number): void {
+  evicting(
+    state: State,
+    gone: MemberRecord,
+    crashMs: number,
+    togetherMs: number,
+    latestMs: number = Infinity,
+  ): void {
     const before = this.#refresh(state);
     if (!counts(gone) || before.evicted.includes(gone.name)) return;
-    const untilMs = Math.max(crashMs, (gone.joinedMs ?? 0) + togetherMs);
+    const untilMs = Math.min(latestMs, Math.max(crashMs, (gone.joinedMs ?? 0) + togetherMs));
     const size = sizeOf(
       state.members.filter(({ joinedMs = 0, lastSeenMs = Infinity }) =>
         joinedMs < untilMs && lastSeenMs > crashMs - togetherMs
