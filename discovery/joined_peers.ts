@@ -3,8 +3,11 @@
  *
  * @module
  */
+import { systemClock } from "../kit/clock.ts";
+import { lastResort } from "../kit/logger.ts";
+import { DISCOVERY_TIMEOUT_MS, withDeadline } from "./deadline.ts";
 import { misuse } from "./_options.ts";
-import { allFailed, untilAborted } from "./_outcome.ts";
+import { allFailed } from "./_outcome.ts";
 import type { Discovery } from "./discovery.ts";
 
 /**
@@ -49,7 +52,13 @@ export function joinedPeers(...sources: readonly Discovery[]): Discovery {
           },
         };
         try {
-          return await source.discover({ ...given, ...report });
+          return await withDeadline((signal) => source.discover({ ...given, ...report, signal }), {
+            clock: systemClock(),
+            // Before the caller's own deadline, so that the other sources still count.
+            timeoutMs: DISCOVERY_TIMEOUT_MS - 2_000,
+            signal,
+            onListenerError: (error) => lastResort("error", "an abort listener failed", { error }),
+          });
         } catch (error) {
           if (reports === 0 && !signal?.aborted) {
             onFailure?.(Object.freeze({ source: source.source, error }));
@@ -57,7 +66,7 @@ export function joinedPeers(...sources: readonly Discovery[]): Discovery {
           throw error;
         }
       });
-      const results = await untilAborted(Promise.allSettled(pending), signal);
+      const results = await Promise.allSettled(pending);
       signal?.throwIfAborted();
       const errors = results.flatMap((result) =>
         result.status === "rejected" ? [result.reason as unknown] : []

@@ -67,20 +67,3 @@ export function guardedAbortController(onError: (error: unknown) => void): Abort
   });
   return controller;
 }
-
-/** Calls user code with a guarded signal that follows `signal` until the call settles. */
-export async function withGuardedSignal<T>(
-  signal: AbortSignal,
-  onError: (error: unknown) => void,
-  call: (signal: AbortSignal) => Promise<T>,
-): Promise<T> {
-  const guarded = guardedAbortController(onError);
-  const abort = () => guarded.abort(signal.reason);
-  if (signal.aborted) abort();
-  signal.addEventListener("abort", abort, { once: true });
-  try {
-    return await call(guarded.signal);
-  } finally {
-    signal.removeEventListener("abort", abort);
-  }
-}

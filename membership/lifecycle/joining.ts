@@ -3,9 +3,8 @@
  *
  * @module
  */
-import { withGuardedSignal } from "../../kit/guard.ts";
+import { DISCOVERY_TIMEOUT_MS, withDeadline } from "../../discovery/deadline.ts";
 import { logCallbackError } from "../../kit/logger.ts";
-import { abortable } from "@std/async";
 import { NoRecordsError } from "../../discovery/_outcome.ts";
 import type { Discovery } from "../../discovery/discovery.ts";
 import { resolveAll } from "../../discovery/resolve_all.ts";
@@ -124,28 +123,32 @@ export class Joining {
       if (error instanceof NoRecordsError) return;
       unresolved.push(Object.freeze({ address: source, cause: "lookup", reason }));
     };
-    const lookUp = async (source: string, query: () => Promise<readonly string[]>) => {
+    const lookUp = async (
+      source: string,
+      query: (signal: AbortSignal) => Promise<readonly string[]>,
+    ) => {
       const before = failures.length;
       try {
-        const response = query();
-        response.catch(() => {}); // the provider may stop the node, leaving this unawaited
-        return await abortable(response, signal);
+        return await withDeadline(query, {
+          clock,
+          timeoutMs: DISCOVERY_TIMEOUT_MS,
+          signal,
+          onListenerError: (error) => logCallbackError("an abort listener", error),
+        });
       } catch (error) {
         signal.throwIfAborted();
         if (failures.length === before) onFailure({ source, error });
         return [];
       }
     };
-    const settings = { signal, onFailure, ...(resolver === undefined ? {} : { resolver }) };
+    const settings = { onFailure, ...(resolver === undefined ? {} : { resolver }) };
     const responses = await Promise.all([
-      given.length === 0 ? [] : lookUp("start", () => resolveAll(given, settings)),
-      discovery === undefined ? [] : lookUp(discovery.source, async () => {
-        const found: unknown = await withGuardedSignal(
-          signal,
-          (error) => logCallbackError("an abort listener", error),
-          (signal) => discovery.discover({ signal, onFailure }),
-        );
-        if (Array.isArray(found)) return await resolveAll(found, settings);
+      given.length === 0
+        ? []
+        : lookUp("start", (signal) => resolveAll(given, { ...settings, signal })),
+      discovery === undefined ? [] : lookUp(discovery.source, async (signal) => {
+        const found: unknown = await discovery.discover({ signal, onFailure });
+        if (Array.isArray(found)) return await resolveAll(found, { ...settings, signal });
         throw new TypeError(
           `Cannot discover peers as they must come in an array: current value is ${shown(found)}`,
         );

@@ -32,6 +32,25 @@ it("a node logs a failing listener, observer and discovery, and keeps running", 
   }
 });
 
+it("a node starts, and searches again, although its discovery never answers", async () => {
+  const [clock, signals] = [new VirtualClock(), []];
+  const discover = ({ signal }) => new Promise(() => signals.push(signal));
+  await using node = new Node({
+    name: "a",
+    advertiseAddr: "127.0.0.1:1",
+    clusterName: "test",
+    transport: new RecordingTransport(),
+    clock,
+    discovery: { source: "own", discover },
+    logger: keptLog(),
+  });
+  const started = node.start([]);
+  for (let seconds = 0; seconds < 30; seconds++) await settle().then(() => clock.run(1_000));
+  await started;
+  assert(signals.length > 1 && signals[0].aborted);
+  assert(node.health.discovery.failures[0].includes("No answer within 10000 ms"));
+});
+
 it("a node stops cleanly when a discovery's abort listener throws", async () => {
   let aborted = false;
   const node = new Node({

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { DISCOVERY_TIMEOUT_MS } from "../../../discovery/deadline.ts";
 import type { Faults } from "../../../kit/faults.ts";
 import { guardedAbortController } from "../../../kit/guard.ts";
 import { hostname } from "node:os";
@@ -40,7 +41,6 @@ export interface SeedListOptions {
 /** Refresh intervals without and with a quorum. */
 const SEARCHING_MS = 500;
 const WORKING_MS = 2_000;
-const TIMEOUT_MS = 10_000;
 
 /** Refreshes the seed list, if it can change. */
 export class SeedList {
@@ -94,8 +94,8 @@ export class SeedList {
     );
     const { signal } = abort;
     const cancel = clock.setTimer(
-      TIMEOUT_MS,
-      () => abort.abort(new Error(`No answer within ${TIMEOUT_MS} ms`)),
+      DISCOVERY_TIMEOUT_MS,
+      () => abort.abort(new Error(`No answer within ${DISCOVERY_TIMEOUT_MS} ms`)),
     );
     this.#cancel = () => abort.abort();
     const failing = new Set<string>();
