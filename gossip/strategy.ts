@@ -194,6 +194,8 @@ export interface GossipStats {
   readonly lamportTime: number;
   /** Lifeguard health score: 0 is healthy. */
   readonly healthScore: number;
+  /** Whether the node knows that its peers take another process for it. @default {false} */
+  readonly hasLostName?: boolean;
   /** Broadcasts waiting for retransmission. */
   readonly queuedBroadcasts: number;
   /** Alive members, including the local node. */

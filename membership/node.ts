@@ -170,6 +170,7 @@ export class Node extends TypedEventTarget<NodeEventMap> implements AsyncDisposa
       isolated: this.#parts.isolation.isIsolated,
       members: this.peers,
       sharderMismatches: this.#parts.sharders.mismatches,
+      hasLostName: this.#parts.core.current.stats.hasLostName ?? false,
       healthScore: this.#parts.core.current.stats.healthScore,
       discovery: this.#parts.joining.health,
       lastError: this.#parts.reports.lastError,

@@ -141,6 +141,7 @@ export class ScuttlebuttCore implements GossipCore {
     return {
       lamportTime: this.#self.record.version,
       healthScore: 0,
+      hasLostName: this.#self.hasLostName,
       queuedBroadcasts: 0,
       alive: nodesUp,
       suspect: 0,

@@ -141,8 +141,8 @@ export function compare(
       missingRanges.push({ record, from: record.version, unknown: true });
       return;
     }
-    const none = { heartbeat: 0, version: 0, left: false, down: false };
-    wants.push({ ...entry, ...none, generation, want: true });
+    const { left = false, down = true } = table.get(entry.id) ?? {};
+    wants.push({ ...entry, heartbeat: 0, version: 0, left, down, generation, want: true });
   }
 
   function serve({ id, generation, version }: DigestEntry, unknown: boolean): void {

@@ -63,6 +63,8 @@ export interface NodeHealth {
   readonly viewHash: number;
   /** The names of the peers that own keys, and whose sharder places them differently from this node's. */
   readonly sharderMismatches: readonly string[];
+  /** Whether the node knows that its peers take another process for it. They give its keys to that one. */
+  readonly hasLostName: boolean;
   /** Lifeguard's health score: 0 is healthy. */
   readonly healthScore: number;
   /** The last peer search; `undefined` before the first, or without seeds and discovery. */
@@ -82,6 +84,7 @@ export type LiveHealth = Pick<
   | "isolated"
   | "members"
   | "sharderMismatches"
+  | "hasLostName"
   | "healthScore"
   | "discovery"
   | "lastError"

@@ -96,12 +96,14 @@ function healthOf({ node, down }: NodeJournal): Health {
     isolated,
     minClusterSize,
     states,
+    hasLostName,
     healthScore,
     discovery,
     sharderMismatches,
   } = node.health;
   const critical = [
     phase !== "started" && (phase === "created" ? "was not started yet" : "has left"),
+    hasLostName && "another process has its name: stop one of them, or rename it",
     isolated && "looks for other nodes, and has never seen one",
     phase === "started" && !admitted && `waits for ${minClusterSize} members (minClusterSize)`,
     states.participant === 0 && "no node is a participant, so keys have no owner",
@@ -115,7 +117,7 @@ function healthOf({ node, down }: NodeJournal): Health {
   ].filter((line) => line !== false);
   return {
     status: critical.length > 0 ? "critical" : degraded.length > 0 ? "degraded" : "healthy",
-    ready: phase === "started" && admitted,
+    ready: phase === "started" && admitted && !hasLostName,
     reasons: [...critical, ...degraded],
   };
 }

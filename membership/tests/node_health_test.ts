@@ -39,6 +39,7 @@ describe("Node health and metrics", () => {
       states: { viewer: 1, participant: 1, terminating: 0 },
       viewHash: health.viewHash,
       sharderMismatches: [],
+      hasLostName: false,
       healthScore: 0,
     });
     const { ageMs, ...found } = JSON.parse(JSON.stringify(b.health.discovery));

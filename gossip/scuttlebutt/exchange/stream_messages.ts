@@ -53,13 +53,16 @@ export function replyOf(
 }
 
 /**
- * Builds a leave message. It includes the local state unless that is large, in which case peers
- * must gossip it.
+ * Builds a leave message. It has a small local state whole, and of a large one the end.
+ *
+ * @param from The version that the peer has, if it has said so.
  */
-export function leaveOf(parts: Parts, exchange: number): readonly StreamMessage[] {
-  const { record } = parts.self;
-  const small = record.bytes <= CHUNK_BYTES;
-  const deltas = small ? deltasOf(parts, [{ record, from: 0, unknown: true }]) : [];
+export function leaveOf(parts: Parts, exchange: number, from?: number): readonly StreamMessage[] {
+  const { record, confirmed } = parts.self;
+  const fits = (version: number): boolean =>
+    record.backlogBytes(version, CHUNK_BYTES) < CHUNK_BYTES;
+  from ??= [0, confirmed].find(fits) ?? record.version - 1;
+  const deltas = deltasOf(parts, [{ record, from, unknown: true }]);
   return sequence(parts, deltas, { type: "leave", exchange });
 }
 

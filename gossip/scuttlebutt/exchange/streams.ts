@@ -1,7 +1,8 @@
 import type { Address } from "../../strategy.ts";
 import { parseAddress } from "../../swim/members/address.ts";
 import type { DigestEntry, StreamMessage } from "../messages.ts";
-import { REJECT_CLUSTER, REJECT_LEAVING, REJECT_OVERLOADED } from "../messages.ts";
+import { LEFT_KEY } from "../state/model.ts";
+import { REJECT_BEHIND, REJECT_CLUSTER, REJECT_LEAVING, REJECT_OVERLOADED } from "../messages.ts";
 import { applyDelta, compare, countEntries, type Parts, prefixOf } from "../parts.ts";
 import type { ExchangeResult } from "../stats.ts";
 import { leaveOf, replyOf, requestOf } from "./stream_messages.ts";
@@ -21,6 +22,8 @@ export type StreamResult =
   | { readonly type: "answered"; readonly id: string }
   /** The address belongs to the local node. */
   | { readonly type: "self" }
+  /** The receiver of a leave lacks the entries after this version. */
+  | { readonly type: "behind"; readonly version: number }
   /** The peer is overloaded. */
   | { readonly type: "overloaded"; readonly retryMs: number }
   /** The exchange failed. */
@@ -63,17 +66,18 @@ export class Streams {
     this.#parts = options;
   }
 
-  /** Starts a join, sync or leave. */
+  /** Starts a join, sync or leave. For `from`, see {@link leaveOf}. */
   begin(
     type: "join" | "sync" | "leave",
     to: Address,
     ended: (result: StreamResult) => void,
+    from?: number,
   ): void {
     const { turn, counts, settings: { streamTimeoutMs: timeoutMs } } = this.#parts;
     const exchange = ++this.#exchange;
     this.#outbound.set(exchange, { to, isLeave: type === "leave", ended });
     const messages = type === "leave"
-      ? leaveOf(this.#parts, exchange)
+      ? leaveOf(this.#parts, exchange, from)
       : requestOf(this.#parts, type, exchange);
     counts.streamsOutbound++;
     if (type !== "leave") turn.count("eventLocalState");
@@ -128,6 +132,12 @@ export class Streams {
     if (first.type === "leave") {
       table.left(source.id, source.generation);
       if (self.record.left) return this.#reject(exchange, REJECT_LEAVING, 0);
+      const record = table.get(source.id);
+      // The marker is a node's last entry.
+      const isBehind = record?.generation === source.generation && !record.entry(LEFT_KEY);
+      if (isBehind && first.delta.length > 0) {
+        return this.#reject(exchange, REJECT_BEHIND, record.version);
+      }
       const ack = { type: "leaveAck" as const, ...prefixOf(this.#parts, echoed) };
       return this.#reply(exchange, [ack]);
     }
@@ -165,7 +175,8 @@ export class Streams {
   }
 
   #end(outbound: OutboundExchange, result: StreamResult): void {
-    this.results[result.type === "failed" ? result.cause : result.type]++;
+    const { type } = result;
+    this.results[type === "failed" ? result.cause : type === "behind" ? "answered" : type]++;
     outbound.ended(result);
   }
 
@@ -180,6 +191,7 @@ export class Streams {
     if (first.type === "reject") {
       if (first.code === REJECT_OVERLOADED) return { type: "overloaded", retryMs: first.a };
       if (first.code === REJECT_LEAVING && isLeave) return { type: "answered", id: "" };
+      if (first.code === REJECT_BEHIND && isLeave) return { type: "behind", version: first.a };
       if (first.code === REJECT_CLUSTER) return this.#foreign(to);
       return { type: "failed", cause: "unreachable", reason: `rejected with code ${first.code}` };
     }

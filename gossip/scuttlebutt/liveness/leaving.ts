@@ -61,20 +61,28 @@ export class Leaving {
 
   #advance(call: Call): void {
     while (call.active + call.acked < TARGET_PEERS && call.candidates.length > 0) {
-      call.active++;
       call.attempted++;
-      const peer = call.candidates.pop()!;
-      this.#parts.streams.begin("leave", peer.addr, (result) => {
-        call.active--;
-        if (result.type === "failed") call.reason = result.reason;
-        else if (result.type === "answered") {
-          if (result.id === "") call.hasMetLeaving = true;
-          else call.acked++;
-        }
-        if (this.#calls.has(call)) this.#advance(call);
-      });
+      this.#send(call, call.candidates.pop()!, undefined);
     }
     if (call.active === 0) this.#end(call, "unreachable");
+  }
+
+  /** Sends the leave again from the peer's version, for as long as that advances. */
+  #send(call: Call, peer: NodeRecord, from: number | undefined): void {
+    call.active++;
+    this.#parts.streams.begin("leave", peer.addr, (result) => {
+      call.active--;
+      if (!this.#calls.has(call)) return;
+      if (result.type === "behind") {
+        call.reason = "it lacks this node's last writes";
+        if (result.version > (from ?? -1)) this.#send(call, peer, result.version);
+      } else if (result.type === "failed") call.reason = result.reason;
+      else if (result.type === "answered") {
+        if (result.id === "") call.hasMetLeaving = true;
+        else call.acked++;
+      }
+      this.#advance(call);
+    }, from);
   }
 
   #end(call: Call, cause: "unreachable" | "timeout"): void {

@@ -38,12 +38,12 @@ export class StateAnnouncer {
 
   /**
    * Completes the state changes that a peer has received, or all of them if there is no peer to
-   * notify.
+   * notify. A shutdown does not wait for a name that another process has.
    */
   confirm(): void {
     if (this.#declared.length === 0) return;
     const { turn, self, table } = this.#parts;
-    const alone = self.record.left ||
+    const alone = self.record.left || (self.hasLostName && self.record.state === "terminating") ||
       ![...table.records].some((record) => table.isLive(record));
     this.#declared = this.#declared.filter(({ operation, version }) => {
       if (!alone && version > self.confirmed) return true;

@@ -18,6 +18,8 @@ import { utf8Length } from "../../../kit/pure/utf8_length.ts";
 
 /** Maximum generation increases per {@link RAISES_MS}. */
 const MAX_RAISES = 3;
+/** The same for a name that its other holder has given up, which cannot start a contest. */
+const MAX_RAISES_IF_VACANT = 12;
 const RAISES_MS = 60_000;
 /** The highest generation that can be encoded. */
 const MAX_GENERATION = Number.MAX_SAFE_INTEGER;
@@ -27,6 +29,9 @@ export interface Claim {
   readonly generation: number;
   readonly version: number;
   readonly heartbeat: number;
+  /** Whether the peer knows that the claimed generation has left, or takes it for down. */
+  readonly left?: boolean;
+  readonly down?: boolean;
   /** The claimant's address, if it sent the claim itself. */
   readonly addr?: string;
 }
@@ -47,6 +52,8 @@ export class Self {
   compactions = 0;
   /** The highest local version that a peer is known to have. */
   confirmed = 0;
+  /** Whether peers know another process by the local id, and this one may not raise its generation. */
+  hasLostName = false;
   readonly #settings: ScuttlebuttSettings;
   readonly #turn: Turn;
   #liveBytes = 0;
@@ -166,18 +173,20 @@ export class Self {
    */
   claimed(claim: Claim): void {
     const { record } = this;
-    const { generation, version, heartbeat, addr } = claim;
+    const { generation, version, heartbeat, addr, left = false, down = false } = claim;
     if (generation < record.generation) return;
     const elsewhere = addr !== undefined && addr !== record.addr;
     if (
       generation === record.generation && version <= record.version &&
-      heartbeat <= record.heartbeat && !elsewhere
+      heartbeat <= record.heartbeat && !elsewhere && (record.left || !left)
     ) return;
     const turn = this.#turn;
     while (this.#raises.length > 0 && this.#raises[0]! <= turn.now - RAISES_MS) {
       this.#raises.shift();
     }
-    const persistent = this.#raises.length >= MAX_RAISES || generation >= MAX_GENERATION;
+    const maxRaises = left || down ? MAX_RAISES_IF_VACANT : MAX_RAISES;
+    const persistent = this.hasLostName = this.#raises.length >= maxRaises ||
+      generation >= MAX_GENERATION;
     if (persistent && turn.now - this.#reported < RAISES_MS) return;
     if (persistent) this.#reported = turn.now;
     else {

@@ -131,4 +131,37 @@ describe("scuttlebutt() under faults", () => {
       assert(conflicts.some((event) => "persistent" in event && event.persistent));
     },
   );
+
+  const leave = (w, proc) => w.operate(proc, (operation) => ({ type: "leave", operation }));
+  for (const seed of [1, 2, 3]) {
+    it(`a node has its name again a few rounds after its namesake left, seed ${seed}`, () => {
+      const w = new FaultWorld({ seed });
+      const nodes = w.form(4);
+      const twins = [nodes[2], w.add("n2")];
+      w.join(twins[1], [nodes[0]]);
+      w.run(15_000);
+      const [loser, ...others] = twins.filter(({ core }) => core.stats.hasLostName);
+      assertEquals(others, []);
+      const winner = twins.find((one) => one !== loser);
+      const holder = () => nodes[0].core.peers.find(({ name }) => name === "n2")?.addr;
+      assertEquals(holder(), winner.address);
+      leave(w, winner);
+      w.run(200);
+      w.crash(winner);
+      w.until(() => holder() === loser.address, 5_000);
+      assertEquals(loser.core.stats.hasLostName, false);
+    });
+  }
+
+  for (const keys of [3_000, 9_000]) {
+    it(`a leave delivers the last writes of a node with ${keys} large keys`, () => {
+      const w = new FaultWorld({ seed: 4 });
+      const [reader, writer] = w.form(2);
+      for (let i = 0; i < keys; i++) w.write(writer, `shard/${i}`, "x".repeat(keys / 10));
+      w.write(writer, "checkpoint", "42");
+      leave(w, writer);
+      w.run(500);
+      assertEquals(reader.core.node("n1").version, writer.core.localNode.version);
+    });
+  }
 });
