@@ -146,8 +146,9 @@ export class Entries<V> {
     }
   }
 
+  /** A library's prefix may be empty or end in `*`, both of which the store's `clear` refuses. */
   async clear(prefix = ""): Promise<void> {
-    if (prefix.length <= KEPT_LENGTH) {
+    if (prefix.length <= KEPT_LENGTH && !prefix.endsWith("*")) {
       await this.#calls.runLong((store, signal) =>
         store.clear(prefix === "" ? { signal } : { prefix, signal })
       );

@@ -121,6 +121,17 @@ describe("adapters on a member with a majority", () => {
   });
 });
 
+describe("an adapter's clear", () => {
+  it("keeps its library's meaning of a missing, empty or starred prefix", async () => {
+    const driver = unstorageDriver((await clusterOf("a")).members[0]);
+    for (const [base, left] of [["a*", ["ab"]], ["", []], [undefined, []]]) {
+      await Promise.all(["a*b", "ab"].map((key) => driver.setItem(key, "1")));
+      await driver.clear(base);
+      assertEquals(await driver.getKeys(), left);
+    }
+  });
+});
+
 describe("adapters that share a store", () => {
   it("must agree on evict, in either order, and the refused one changes no policy", async () => {
     const { members: [a] } = await clusterOf("a");

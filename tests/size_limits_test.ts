@@ -133,7 +133,7 @@ for (const [caller, options] of Object.entries(CALLERS)) {
         assertEquals([await store.clear({ prefix: "a*b" }), await box.find("a*b")], [1, 0]);
         assertEquals(patterns(), []);
         assertEquals(await Array.fromAsync(store.list({ prefix: "ada:*" })), [["ada:*", 1]]);
-        assertEquals(await store.clear({ prefix: "*" }), 0);
+        await assertRejects(() => store.clear({ prefix: "*" }), TypeError, "no wildcard");
         for (const prefix of ["a*", { prefix: "b*" }]) await box.find(prefix);
         assertEquals(patterns().map((one) => /for (.*) ends/.exec(one)[1]), [
           'the store "logins"',

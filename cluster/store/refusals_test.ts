@@ -33,6 +33,7 @@ describe("a call that deletes or lists", () => {
         await assertRejects(() => Array.fromAsync(handle.list(options)), TypeError, "prefix");
       }
       await assertRejects(() => handle.clear({ prefix: "" }), TypeError, "is empty");
+      await assertRejects(() => handle.clear({ prefix: "k*" }), TypeError, "no wildcard");
       await assertRejects(() => handle.clear({}, "k"), TypeError, "too many");
       for (const second of ["other", ["other"], { ttlMs: 1 }]) {
         await assertRejects(() => handle.delete("k", second), TypeError);

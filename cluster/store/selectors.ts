@@ -47,6 +47,11 @@ export function selectedPrefix(
       `Cannot ${action} as 'prefix' is empty: pass a prefix, or call clear() to delete everything`,
     );
   }
+  if (method === "clear" && String(options.prefix).endsWith("*")) {
+    throw new TypeError(
+      `Cannot ${action} as 'prefix' ends in "*", which is no wildcard: omit it, or delete() the keys that list() yields`,
+    );
+  }
   return options.prefix ?? "";
 }
 

@@ -72,7 +72,7 @@ export interface EntriesOptions extends CallOptions {
 export interface PrefixOptions extends CallOptions {
   /**
    * Only keys that start with this. If it ends in a separator such as `:`, the call need not scan the store.
-   * Omit it to select all keys: `undefined` causes a `TypeError`, and so does `""` in `clear`.
+   * Omit it to select all keys: `undefined` causes a `TypeError`, and in `clear` so do `""` and a final `*`.
    */
   readonly prefix?: string;
 }

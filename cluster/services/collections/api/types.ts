@@ -31,7 +31,7 @@ export interface TouchOptions extends CallOptions {
 
 /** Options of `list` and `clear`. */
 export interface PrefixOptions extends CallOptions {
-  /** Only keys that begin with this. Omit it to select all: `undefined` causes a `TypeError`, and so does `""` in `clear`. */
+  /** Only keys that begin with this. Omit it to select all: `undefined` causes a `TypeError`, and in `clear` so do `""` and a final `*`. */
   readonly prefix?: string;
 }
 
