@@ -388,6 +388,7 @@ import "../membership/tests/node_restart_test.ts";
 import "../membership/tests/node_sharders_test.ts";
 import "../membership/tests/node_strategy_test.ts";
 import "../membership/tests/node_tags_test.ts";
+import "../membership/tests/node_user_code_test.ts";
 import "../membership/view/observers_test.ts";
 import "../memconn/fetch_test.ts";
 import "../memconn/listener_test.ts";

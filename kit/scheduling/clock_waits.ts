@@ -32,6 +32,20 @@ export function within<T>(clock: Clock, ms: number, promise: Promise<T>): Promis
   return Promise.race([promise, late.promise]).finally(cancel);
 }
 
+/** How long a user's transport or store may take to close. */
+const CLOSE_TIMEOUT_MS = 30_000;
+
+/** Closes a part that a user may have written. @throws {Error} When that takes too long; it names the part. */
+export async function closeInTime(
+  clock: Clock,
+  name: string,
+  part: { close(): Promise<void> },
+): Promise<void> {
+  const closed = Promise.resolve(part.close()).then(() => true);
+  if (await within(clock, CLOSE_TIMEOUT_MS, closed)) return;
+  throw new Error(`close() of '${name}' has not ended within ${CLOSE_TIMEOUT_MS / 1_000} s`);
+}
+
 /** Resolves once a signal has aborted. */
 export function untilAborted(signal: AbortSignal): Promise<void> {
   return new Promise((resolve) =>

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { closeInTime } from "../../kit/scheduling/clock_waits.ts";
 import type {
   Address,
   AddressFailure,
@@ -236,7 +237,7 @@ export class Driver {
     this.#accepted.abort(reason);
     this.#lingering.abort();
     try {
-      await this.#transport.close();
+      await closeInTime(this.#clock, "transport", this.#transport);
     } finally {
       while (this.#tasks.size > 0) await Promise.all(this.#tasks); // a finishing exchange adds a close task
     }
@@ -298,13 +299,16 @@ export class Driver {
 
   #perform(effect: GossipEffect): void {
     switch (effect.type) {
-      case "send":
-        this.#transport.send(
+      case "send": {
+        const sent: unknown = this.#transport.send(
           effect.to,
           effect.bytes,
           effect.replaces === undefined ? undefined : { replaces: effect.replaces },
         );
+        // A user's transport may be asynchronous. Packets may be lost, so its failure ends nothing.
+        if (sent instanceof Promise) sent.catch(() => {});
         break;
+      }
       case "exchange":
         this.#track(this.#exchange(effect));
         break;

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { dialAbortable } from "../../transport/conn/dial_abortable.ts";
 import { abortable } from "@std/async";
 import type { MessageReader } from "../../gossip/strategy.ts";
 import { SecretError } from "../../transport/rpc/secret.ts";
@@ -47,12 +48,7 @@ export async function exchange(options: ExchangeOptions): Promise<Uint8Array> {
   });
   let conn: Conn | undefined;
   try {
-    const dialled = transport.dial(to, { signal: abort.signal });
-    // Reset a connection that opens after the timeout.
-    dialled.then((late) => {
-      if (abort.signal.aborted) late.abort(abort.signal.reason);
-    }, () => {});
-    conn = await abortable(dialled, abort.signal);
+    conn = await dialAbortable(transport, to, { signal: abort.signal });
     // Check before each step: with an aborted signal, `abortable` leaves the step's rejection
     // unhandled.
     abort.signal.throwIfAborted();

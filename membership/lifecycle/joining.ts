@@ -143,9 +143,8 @@ export class Joining {
     };
     const settings = { onFailure, ...(resolver === undefined ? {} : { resolver }) };
     const responses = await Promise.all([
-      given.length === 0
-        ? []
-        : lookUp("start", (signal) => resolveAll(given, { ...settings, signal })),
+      // Each by itself, so that a lookup that hangs costs no other seed.
+      ...given.map((seed) => lookUp(seed, (signal) => resolveAll([seed], { ...settings, signal }))),
       discovery === undefined ? [] : lookUp(discovery.source, async (signal) => {
         const found: unknown = await discovery.discover({ signal, onFailure });
         if (Array.isArray(found)) return await resolveAll(found, { ...settings, signal });

@@ -3,6 +3,10 @@
  *
  * @module
  */
+import { type Clock, systemClock } from "../../kit/clock.ts";
+import { closeInTime } from "../../kit/scheduling/clock_waits.ts";
+
+type Name = "transport" | "snapshots" | "log";
 
 interface Closable {
   close(): Promise<void>;
@@ -15,9 +19,10 @@ interface Closable {
  * @returns The outcome of each close.
  */
 export async function closeResources(
-  { transport, snapshots, log }: Partial<Record<"transport" | "snapshots" | "log", Closable>>,
+  parts: Partial<Record<Name, Closable>>,
+  clock: Clock = systemClock(),
 ): Promise<readonly PromiseSettledResult<void>[]> {
-  const close = async (part?: Closable) => await part?.close();
-  const others = await Promise.allSettled([transport, snapshots].map(close));
-  return [...others, ...await Promise.allSettled([close(log)])];
+  const close = async (name: Name) => parts[name] && await closeInTime(clock, name, parts[name]);
+  const others = await Promise.allSettled([close("transport"), close("snapshots")]);
+  return [...others, ...await Promise.allSettled([close("log")])];
 }

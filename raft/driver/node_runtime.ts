@@ -196,7 +196,7 @@ export class NodeRuntime<Result> {
       runtime.#discoverStorageIds();
       return runtime;
     } catch (error) {
-      await closeResources(options);
+      await closeResources(options, options.clock);
       throw error;
     }
   }
@@ -216,10 +216,10 @@ export class NodeRuntime<Result> {
     if (this.#state === "running") this.#stop("closed");
     this.view.end("closed");
     this.announcer.end();
-    const { stateMachine, timeoutMs } = this.options;
+    const { stateMachine, timeoutMs, clock } = this.options;
     // A write that outlived this node would be missing from the index that the next one reads.
     if (stateMachine.appliedIndexOnDisk !== undefined) await this.applier.settled(timeoutMs);
-    const results = await closeResources({ ...this.options, transport: this.transport });
+    const results = await closeResources({ ...this.options, transport: this.transport }, clock);
     if (this.failure !== undefined) return; // the store would only repeat its earlier error
     for (const result of results) if (result.status === "rejected") throw result.reason;
   }

@@ -2,20 +2,12 @@
 import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { describe, it } from "node:test";
 import { SILENT } from "../../kit/logger.ts";
+import { fail, FAULTS, misbehaving } from "../../tests/support/user_code.ts";
 import { MAX_CHUNK_WAIT_MS } from "../driver/snapshot_chunks.ts";
-import { Group, initialVoters, Journal, line, refused, wrapped } from "./_harness_nodes.ts";
+import { Group, initialVoters, Journal, line, refused } from "./_harness_nodes.ts";
 
 const alone = { bootstrap: initialVoters(["a"]), logger: SILENT };
 const session = (sequence) => ({ session: { client: "c", sequence } });
-const fail = () => {
-  throw new Error("database is locked");
-};
-const FAULTS = {
-  throws: fail,
-  rejects: async () => await fail(),
-  "never settles": () => new Promise(() => {}),
-  "returns a wrong type": () => 7,
-};
 
 async function withGroup(run) {
   const group = new Group();
@@ -24,11 +16,8 @@ async function withGroup(run) {
 
 /** Starts one node, in which a method misbehaves while `fault.isOn`. */
 async function startFaulty(group, part, method, misbehave, options = {}) {
-  const fault = { isOn: false };
-  const wrap = (target) =>
-    wrapped(target, {
-      [method]: (...args) => fault.isOn ? misbehave() : target[method](...args),
-    });
+  const fault = { isOn: false, calls: 0 };
+  const wrap = (target) => misbehaving(target, method, misbehave, fault);
   const journal = new Journal();
   const codec = { encode: (n) => line(`${n}`), decode: (bytes) => Number(bytes[0] - 48) };
   const parts = {
@@ -36,7 +25,7 @@ async function startFaulty(group, part, method, misbehave, options = {}) {
     results: () => ({ stateMachine: Object.assign(journal, { results: wrap(codec) }) }),
     log: () => ({ wrapLog: wrap }),
     snapshots: () => ({ wrapSnapshots: wrap }),
-    logger: () => ({ logger: wrap({ ...SILENT }) }),
+    transport: () => ({ transport: wrap(group.transport("a:1")) }),
   };
   const node = await group.start("a", { ...alone, ...parts[part](), ...options });
   await group.leader();
@@ -52,23 +41,42 @@ describe("RaftNode with users' code that misbehaves", () => {
     ["snapshots", "create"],
     ["snapshots", "retain"],
     ["log", "compact"],
-    ["logger", "debug"],
-    ["logger", "warn"],
+    ["snapshots", "close"],
+    ["transport", "close"],
   ];
   for (const [name, misbehave] of Object.entries(FAULTS)) {
     for (const [part, method] of harmless) {
       it(`commits and restarts although ${part}.${method}() ${name}`, () =>
         withGroup(async (group) => {
           const limits = { snapshotEntries: 4, trailingEntries: 0 };
-          const { node } = await startFaulty(group, part, method, misbehave, limits);
+          const { node, fault } = await startFaulty(group, part, method, misbehave, limits);
           const lines = [..."abcdefghi"];
           for (const [at, text] of lines.entries()) {
             await group.time.value(node.propose(line(text), session(at + 1)));
           }
-          await group.time.value(group.stop("a"));
-          assertEquals(node.failure, undefined);
-          await group.start("a", alone);
+          await group.time.settled(group.stop("a"));
+          assertEquals([node.failure, fault.calls > 0], [undefined, true]);
+          await group.start("a", { ...alone, transport: group.transport("a:2") });
           await group.agree(lines);
+        }));
+    }
+
+    for (const [part, method] of [["transport", "dial"], ["logger", "debug"]]) {
+      it(`replicates although one member's ${part}.${method}() ${name}`, () =>
+        withGroup(async (group) => {
+          const options = { bootstrap: initialVoters(["a", "b", "c"]), logger: SILENT };
+          const fault = { isOn: true, calls: 0 };
+          const target = part === "logger" ? { ...SILENT } : group.transport("a:1");
+          const a = await group.start("a", {
+            ...options,
+            [part]: misbehaving(target, method, misbehave, fault),
+          });
+          for (const id of "bc") await group.start(id, options);
+          await group.time.value((await group.leader()).propose(line("a")));
+          await group.time.pass(1_000);
+          assertEquals([a.failure, fault.calls > 0], [undefined, true]);
+          fault.isOn = false;
+          await group.agree(["a"]);
         }));
     }
 

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { dialAbortable } from "../../transport/conn/dial_abortable.ts";
 import type { Clock } from "../../kit/clock.ts";
 import { type Conn, type Transport, UnreachableError } from "../../transport/transport.ts";
 import type { Index, NodeId } from "../core/entry.ts";
@@ -100,7 +101,7 @@ export async function openStream(options: OpenOptions): Promise<OpenStream> {
   );
   let conn: Conn | undefined;
   try {
-    conn = await transport.dial(address, { signal: controller.signal, longLived: true });
+    conn = await dialAbortable(transport, address, { signal: controller.signal, longLived: true });
     await conn.write(encodeHello({
       versions: [MIN_VERSION, MAX_VERSION],
       lane: options.lane,
