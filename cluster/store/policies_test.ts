@@ -7,7 +7,6 @@ import { policyNamed } from "../coordination/core/state.ts";
 import { engineInternalsOf } from "../member/internals.ts";
 import { ADMIN_OPERATIONS, runAdminOperation } from "../member/operator/admin_operations.ts";
 import { assertRefused, clusterOf, range } from "./_harness.ts";
-import { RETRY_AFTER_CALLS } from "./caller/declarations.ts";
 import { reclaimerOf } from "./policies/reclaimer.ts";
 import { runtimeOf } from "./wal/_harness.ts";
 
@@ -54,7 +53,7 @@ for (const [kind, { command, limitOf, open }] of Object.entries(KINDS)) {
 
   describe(`the policies of ${kind}`, () => {
     it("make room with the longest idle, are restored, and wait for room if all are in use", async () => {
-      const { world, members: [a], warnings } = await clusterOf("a");
+      const { world, members: [a] } = await clusterOf("a");
       await fill(a, MAX_POLICIES - 3);
       const names = () =>
         runtimeOf(a).state[kind].slice(MAX_POLICIES - 3).map(({ name }) => name).sort();
@@ -71,20 +70,16 @@ for (const [kind, { command, limitOf, open }] of Object.entries(KINDS)) {
       await handles.idle.write();
       assertEquals(names(), ["full", "idle", "new"]);
       for (const handle of [handles.recent, open(a, "more", 1e6)]) {
-        for (const _ of range(2)) {
-          if (kind === "stores") await handle.write();
-          else await assertRefused(handle.write(), "tooLarge", "1024 queues");
-        }
+        for (const _ of range(2)) await assertRefused(handle.write(), "tooLarge", `1024 ${kind}`);
       }
       assertEquals(names(), ["full", "idle", "new"]);
-      if (kind === "stores") assert(warnings.some((line) => line.includes("are ignored for now")));
+      if (kind === "stores") {
+        assertEquals(await a.store("more", { maxBytes: 1e6 }).get("k"), undefined);
+      }
       await world.advance(12_000);
       assert(a.health.reasons.some((text) => text.includes(`1024 of at most 1024 ${kind}`)));
       await handles.full.clear();
-      // A store has gone on without its policy, and tries again in the background.
-      for (const _ of range(kind === "stores" ? RETRY_AFTER_CALLS : 1)) {
-        await handles.recent.write();
-      }
+      await handles.recent.write();
       await world.advance(1_000);
       assertEquals(names(), ["idle", "new", "recent"]);
     });

@@ -7,6 +7,7 @@ import {
   type Declaration,
   Declarations,
   type DeclaredPolicy,
+  noRoomForPolicy,
   withEarlierLimits,
 } from "../../store/caller/declarations.ts";
 import type { Operation } from "../../store/core/operation.ts";
@@ -87,8 +88,8 @@ export class ClientPolicies {
   async #restoreOne(link: Link, declaration: Declaration, request: Request): Promise<void> {
     const { policy } = declaration;
     try {
-      const version = Number(valueOf(await link.request(request, true)));
-      if (declaration.policy === policy && declaration.isInForce) declaration.setVersion(version);
+      const version = versionOf(valueOf(await link.request(request, true)));
+      if (declaration.policy === policy && declaration.isInForce) declaration.version = version;
     } catch (error) {
       if ((error as ClusterError).reason !== "tooLarge") throw error;
       // The next call with this policy reports it, and the others are not held up.
@@ -102,7 +103,7 @@ export class ClientPolicies {
       signal,
       served: ({ clusterId }) => this.#clusterIds.set(declaration, clusterId),
     });
-    return Number(value);
+    return versionOf(value);
   }
 
   async #commitStore(
@@ -140,4 +141,10 @@ export class ClientPolicies {
       order: this.#order.next(),
     };
   }
+}
+
+/** A member of 0.9.0 responds with -1 if a store's policy has found no room. */
+function versionOf(value: string): number {
+  if (Number(value) < 0) throw noRoomForPolicy();
+  return Number(value);
 }

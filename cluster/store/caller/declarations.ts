@@ -5,14 +5,18 @@
  * @module
  */
 import { abortable } from "@std/async";
+import { MAX_POLICIES } from "../../coordination/core/reducer/policies.ts";
 import { ClusterError } from "../../coordination/errors.ts";
 import type { ComponentKey } from "../../coordination/components.ts";
 import type { StorePolicyOptions } from "./arguments.ts";
 
-/** In place of a version: all policies of stores are in use, so calls go on without this one. */
-export const NO_ROOM = -1;
-/** A policy that has found no room is tried again after this many calls. */
-export const RETRY_AFTER_CALLS = 100;
+/** The refusal of a store's policy, if all are in use. */
+export function noRoomForPolicy(): ClusterError {
+  return new ClusterError(
+    "tooLarge",
+    `Cannot configure a store as ${MAX_POLICIES} stores have a policy that cannot be reclaimed: see the command policies, or use key prefixes in fewer stores`,
+  );
+}
 
 /** A store's policy as the user has given it. */
 export type DeclaredPolicy = {
@@ -35,7 +39,7 @@ export interface PolicyHost<Policy> {
   /**
    * Commits a declaration's current policy, or restores it if it has a version.
    *
-   * @returns Its version, or {@link NO_ROOM}.
+   * @returns Its version.
    * @param previous The unfinished commit of the policy that this one replaces. It never rejects.
    */
   commit(declaration: Declaration<Policy>, previous: Promise<void> | undefined): Promise<number>;
@@ -57,7 +61,6 @@ export class Declaration<Policy = unknown> {
   isInForce: boolean = false;
   readonly #host: PolicyHost<Policy>;
   #commit: Promise<void> | undefined;
-  #callsUntilRetry = Infinity;
 
   constructor(host: PolicyHost<Policy>, name: string, policy: Policy) {
     this.#host = host;
@@ -90,32 +93,19 @@ export class Declaration<Policy = unknown> {
     return true;
   }
 
-  /** Counts a call that is sent, by which a policy that has found no room is tried again. */
-  countCall(): void {
-    if (--this.#callsUntilRetry === 0) this.#start(true);
-  }
-
-  /** Records the result of a commit. */
-  setVersion(version: number): void {
-    this.version = version === NO_ROOM ? 0 : version;
-    this.#callsUntilRetry = version === NO_ROOM ? RETRY_AFTER_CALLS : Infinity;
-  }
-
-  /** @param isRetry Whether calls have gone on without the policy, and so need not wait now. */
-  #start(isRetry: boolean = false): void {
+  #start(): void {
     const settle = (version: number, error?: unknown): void => {
       if (this.#commit !== commit) return;
       this.#commit = undefined;
-      this.setVersion(version);
+      this.version = version;
       this.isInForce = error === undefined;
       const waiting = [...this.waiting.values()];
       this.waiting.clear();
       for (const resume of waiting) resume(error);
     };
-    this.isInForce = isRetry;
-    this.#callsUntilRetry = Infinity;
+    this.isInForce = false;
     const commit: Promise<void> = this.#host.commit(this, this.#commit)
-      .then(settle, (error) => isRetry ? settle(NO_ROOM) : settle(this.version, error));
+      .then(settle, (error) => settle(this.version, error));
     this.#commit = commit;
   }
 }

@@ -12,11 +12,10 @@ import { pause } from "../../../kit/scheduling/clock_waits.ts";
 import { storeNamespace } from "../core/keys.ts";
 import { operation, type Page } from "../core/operation.ts";
 import { reclaimerOf } from "../policies/reclaimer.ts";
-import { warnOnce } from "./arguments.ts";
 import {
   Declarations,
   type DeclaredPolicy,
-  NO_ROOM,
+  noRoomForPolicy,
   STORE_POLICIES,
   withEarlierLimits,
 } from "./declarations.ts";
@@ -48,8 +47,8 @@ export function storePoliciesOf(context: StoreContext): Declarations<DeclaredPol
 /**
  * Commits a policy after the store's earlier ones.
  *
- * @returns The version of the declaration, or {@link NO_ROOM}.
- * @throws {ClusterError} `noLeader`, `restoring`
+ * @returns The version of the declaration.
+ * @throws {ClusterError} `tooLarge`, `noLeader`, `restoring`
  */
 export async function commitPolicy(
   context: StoreContext,
@@ -76,10 +75,13 @@ export async function commitPolicy(
     await previous?.catch(() => {});
     await context.until((state) => state !== NO_STATE, "configure a store");
     const version = await propose(context, command, order === undefined || isFirst === true);
-    if (version === undefined) return ignore(context);
+    const isDefault = !command.evict && !isLimited && !setsPersist;
+    // The default policy is in force without a record.
+    if (version === undefined && isDefault) return 0;
+    if (version === undefined) throw noRoomForPolicy();
     return committedVersion(context.state, policyNamed(context.state, "stores", name), {
       declaredVersion,
-      isDefault: !command.evict && !isLimited && !setsPersist,
+      isDefault,
       version: keepsLimits ? OLDEST_DECLARATION : version,
     });
   };
@@ -110,15 +112,6 @@ async function propose(
     command = { ...command, hasEntries: true };
   }
   return await reclaimerOf(context, "stores").propose(command);
-}
-
-/** A store works without its policy, unlike a queue, and programs of earlier releases rely on that. */
-function ignore(context: StoreContext): number {
-  warnOnce(
-    context,
-    "a store's evict, maxBytes and persist are ignored for now, as 1,024 stores have a policy that cannot be reclaimed: see the command policies, or use key prefixes in fewer stores",
-  );
-  return NO_ROOM;
 }
 
 /** A store with the default policy has no record, so only its entries show that it exists. */

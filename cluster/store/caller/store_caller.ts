@@ -253,7 +253,6 @@ export class StoreCaller implements AttemptOwner {
     if (call.isFinished || call.isHeld || this.#isClosed || call.signal?.aborted) return;
     const { operation, policy } = call;
     if (policy?.isInForce === false && this.#awaitsPolicy(call)) return;
-    policy?.countCall();
     if (call.attempts > 0) {
       const wasRefused = this.#retries.cancel(call) && call.refusal !== "interrupted";
       if (operation.type === "claim" && !wasRefused) this.#stamps.voidClaims();
