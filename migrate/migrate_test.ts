@@ -260,8 +260,8 @@ describe("MigrationService", needs("net", "read", "env", "sys"), () => {
     assertEquals(await isServed(tls), false);
   });
 
-  it('needs TLS beyond loopback, unless encryption is "off"', async () => {
-    const serve = async (encryption, tls) => {
+  it('needs a long secret beyond loopback, and TLS unless encryption is "off"', async () => {
+    const serve = async (encryption, tls, secret = "sixteen letters!") => {
       const { a } = await settled(["a"], {
         secret,
         encryption,
@@ -277,6 +277,7 @@ describe("MigrationService", needs("net", "read", "env", "sys"), () => {
     }
     for (const [encryption, tls] of [["off"], ["required", testTls()]]) {
       await assertRejects(() => serve(encryption, tls), Error, "passed");
+      await assertRejects(() => serve(encryption, tls, "short"), TypeError, "16 characters");
     }
   });
 

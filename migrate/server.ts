@@ -12,6 +12,7 @@ import type { Cluster } from "../cluster/cluster.ts";
 import { internalsOf } from "../cluster/member/internals.ts";
 import { hostPort, isLoopbackAddr, splitHostPort } from "../kit/pure/ip.ts";
 import { misuse } from "../kit/pure/options.ts";
+import { secretRemedy } from "../transport/secure/secret_options.ts";
 import { ServerCertificates } from "../transport/tls/credentials.ts";
 import {
   clientCertOptions,
@@ -64,8 +65,8 @@ const WINDOW_BYTES = 1024 * 1024;
  * assertEquals(cluster.self.services.migration, server.addr);
  * ```
  *
- * @throws {TypeError | RangeError} When the member has no `secret`, there is no `provide`, an option is wrong, or `tls` is
- * missing beyond loopback.
+ * @throws {TypeError | RangeError} When the member has no `secret`, there is no `provide`, or an option is wrong. Beyond
+ * loopback, also when `tls` is missing or the secret is short.
  * @throws {Error} When the member does not run, or the port is taken. Nothing is left open.
  */
 export async function serveMigration(
@@ -86,6 +87,10 @@ export async function serveMigration(
       `Cannot ${ACTION} as calls to ${wanted} would carry the secret in plaintext: give 'tls', or listen on 127.0.0.1. ` +
         `On a network that is already encrypted, give the member encryption: "off" or CK_ENCRYPTION=off`,
     );
+  }
+  const remedy = secretRemedy(runtime.options, runtime.options.tls, "CK_SECRET");
+  if (remedy !== undefined && !isLoopbackAddr(hostname)) {
+    throw new TypeError(`Cannot ${ACTION} as other machines can reach ${wanted}. ${remedy}`);
   }
   signal?.throwIfAborted();
   const closed = new AbortController();

@@ -11,6 +11,7 @@ import { ClusterError } from "../coordination/errors.ts";
 import { type AdminOperation, runAdminOperation } from "../member/operator/admin_operations.ts";
 import { hasBearerSecret } from "./bearer.ts";
 import type { ApiOptions } from "./limits.ts";
+import { shortSecretRefusal } from "./read_access.ts";
 import type { MonitoringContext } from "../member/monitoring/monitoring_context.ts";
 
 /** Authenticates, validates and executes a request. */
@@ -23,6 +24,8 @@ export async function handleAdminRequest(
   if (options.secret === undefined) {
     return c.json({ error: "admin requests need a cluster with a 'secret'" }, 403);
   }
+  const refusal = shortSecretRefusal(c, options);
+  if (refusal !== undefined) return refusal;
   if (!hasBearerSecret(c.req.header("authorization"), options)) {
     return c.json({ error: "give the cluster's secret as 'authorization: Bearer …'" }, 401, {
       "www-authenticate": "Bearer",

@@ -5,14 +5,22 @@
  */
 import type { Context, Next } from "hono";
 import type { ReadGuard } from "../../dashboard/routes.ts";
+import { areShort, MIN_SECRET_CHARS } from "../../kit/secrets.ts";
 import { readOnlyToken } from "../../transport/secure/keys.ts";
-import { hasVerifiedClient, isLocalRequest } from "../../transport/secure/route_guard.ts";
+import {
+  hasVerifiedClient,
+  isLocalRequest,
+  isRemoteRequest,
+} from "../../transport/secure/route_guard.ts";
 import type { ResolvedOptions } from "../member/resolved_options.ts";
 import { isAcceptedSecret, passwordOf, sameText } from "./bearer.ts";
 import { FORWARDED_HEADER } from "./forward.ts";
 
-/** The caller, as its connection shows it. A `trusted` one needs no token. */
-export type Caller = "trusted" | "local" | "remote";
+/**
+ * The caller, as its connection shows it. A `trusted` one needs no token. An `unclear` one has no
+ * known address, or reaches loopback through a proxy or from a web page.
+ */
+export type Caller = "trusted" | "local" | "unclear" | "remote";
 
 /** The callers that were identified earlier: by the member's own port, or on the application's thread. */
 export const knownCallers: WeakMap<Request, Caller> = new WeakMap();
@@ -21,15 +29,30 @@ const OPEN_REMEDY = "To let everyone read, set openStatus: true or CK_OPEN_STATU
 const NEEDS_TOKEN =
   `this needs the cluster's read-only token, which 'ck-cluster token' prints: give it as the password, or as 'authorization: Bearer …'. ${OPEN_REMEDY}`;
 const NEEDS_LOCAL =
-  `this member has no 'secret', so it shows this only to a verified certificate or, without 'tls', to a request for localhost that has no sign of a proxy, such as 'connection: close'. ${OPEN_REMEDY}`;
+  `this member has no 'secret', so it shows this only to a verified certificate or, without 'tls', to a request for localhost that has no sign of a proxy, such as 'connection: close'. Your own server must pass its second argument on to fetch, which shows the caller's address. ${OPEN_REMEDY}`;
+const NEEDS_LONG_SECRET =
+  `this member's secret is too short for callers on other machines: give all members one of at least ${MIN_SECRET_CHARS} characters as 'secret' or CK_SECRET`;
 const CHALLENGE = 'Basic realm="ck-cluster token", charset="UTF-8"';
 
 /** Identifies the caller of a request. */
 export function callerOf({ req: { raw }, env }: Context): Caller {
-  // The address and the certificate are then those of the member that forwards.
-  if (raw.headers.has(FORWARDED_HEADER)) return "remote";
-  return knownCallers.get(raw) ??
-    (hasVerifiedClient(raw, env) ? "trusted" : isLocalRequest(raw, env) ? "local" : "remote");
+  const known = knownCallers.get(raw);
+  if (known !== undefined) return known;
+  // A forwarded request has the address and the certificate of the member that forwards.
+  if (!raw.headers.has(FORWARDED_HEADER)) {
+    if (hasVerifiedClient(raw, env)) return "trusted";
+    if (isLocalRequest(raw, env)) return "local";
+  }
+  return isRemoteRequest(raw, env) ? "remote" : "unclear";
+}
+
+/** Keeps other machines from guessing a short secret, which a member that advertises loopback may have. */
+export function shortSecretRefusal(
+  c: Context,
+  { secret, acceptedSecrets }: Pick<ResolvedOptions, "secret" | "acceptedSecrets">,
+): Response | undefined {
+  if (secret === undefined || !areShort([secret, ...acceptedSecrets])) return undefined;
+  return callerOf(c) === "remote" ? c.json({ error: NEEDS_LONG_SECRET }, 403) : undefined;
 }
 
 /** For a port that is bound to loopback. A mounted member cannot know where its server listens. */
@@ -53,6 +76,8 @@ export function readGuard(
       if (caller === "local" && tls === undefined) return undefined;
       return c.json({ error: NEEDS_LOCAL }, 403, headers);
     }
+    const refusal = shortSecretRefusal(c, options);
+    if (refusal !== undefined) return refusal;
     const given = passwordOf(c.req.header("authorization"));
     tokens ??= [secret, ...acceptedSecrets].map(readOnlyToken);
     if (tokens.some((token) => sameText(given, token)) || isAcceptedSecret(given, options)) {

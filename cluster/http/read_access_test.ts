@@ -21,6 +21,8 @@ const HTML = { accept: "text/html" };
 const STREAM = { accept: "text/event-stream" };
 const bearer = (token) => ({ authorization: `Bearer ${token}` });
 const basic = (login) => ({ authorization: `Basic ${btoa(login)}` });
+/** The second argument that `Deno.serve` passes. */
+const from = (hostname) => ({ remoteAddr: { hostname, port: 50_000 } });
 
 const GUARDED = [
   ...[...Object.keys(READS), "/v1/events", "/status", "/plan"].map((path) => [`/cluster${path}`]),
@@ -104,11 +106,48 @@ for (const thread of [false, true]) {
         await using cluster = await join(options);
         const read = (headers) => statusOf(cluster.self.addr, "/cluster/status", headers);
         assertEquals([await read({}), await read({ host: "localhost:1" })], [200, 200]);
-        const signs = [FOREIGN, { "x-forwarded-for": "192.0.2.1" }, { connection: "close" }];
+        const signs = [
+          FOREIGN,
+          { "x-forwarded-for": "192.0.2.1" },
+          { connection: "close" },
+          { via: "1.1 proxy" },
+          { "x-forwarded-host": "a.example" },
+          { "x-forwarded-proto": "https" },
+        ];
         for (const headers of signs) assertEquals(await read(headers), refusal);
         await using server = await mount(cluster, { token: true });
         assertEquals(await statusOf(server.addr, "/metrics"), options.secret ? 401 : 200);
         assertEquals(await statusOf(server.addr, "/metrics", FOREIGN), refusal);
+      }
+    });
+
+    it("takes no caller of unknown address for a local one", async () => {
+      await using cluster = await join({});
+      const api = cluster.api({ token: true });
+      const refused = await api.request("http://localhost/status");
+      assertEquals(refused.status, 403);
+      assertMatch((await refused.json()).error, /second argument/);
+      assertEquals(
+        (await api.request("http://localhost/status", {}, from("127.0.0.1"))).status,
+        200,
+      );
+    });
+
+    it("takes a short secret only from this machine, unless a long one is accepted too", async () => {
+      for (const [acceptedSecrets, remote] of [[[], 403], [[secret], 200]]) {
+        await using cluster = await join({ secret: "x", acceptedSecrets });
+        const api = cluster.api({ token: true });
+        for (const [path, init] of [["/nodes"], ["/rebalance", { method: "POST", body: "{}" }]]) {
+          const status = async (hostname, more) =>
+            (await api.request(
+              path,
+              { ...init, headers: { ...bearer("x"), ...more } },
+              from(hostname),
+            )).status;
+          assertEquals(await status("192.0.2.1"), remote, path);
+          assertEquals(await status("192.0.2.1", { "x-cluster-forwarded": "1" }), remote, path);
+          assertEquals(await status("127.0.0.1", { origin: "http://localhost" }), 200, path);
+        }
       }
     });
 

@@ -16,10 +16,10 @@ const PERMISSIONS: readonly Readonly<Record<string, string>>[] = [
 ];
 
 /** The directory's path; `undefined` if Deno lacks a permission to read it. It may not exist. */
-export function privateDirectoryPath(): string | undefined {
+export function privateDirectoryPath(namespace: string = networkNamespace()): string | undefined {
   if (!PERMISSIONS.every(isGranted)) return undefined;
   const { process } = globalThis;
-  const name = ["ck-cluster", process.getuid?.() ?? [], networkNamespace() || []].flat().join("-");
+  const name = ["ck-cluster", process.getuid?.() ?? [], namespace || []].flat().join("-");
   return process.getBuiltinModule("node:path")
     .join(process.getBuiltinModule("node:os").tmpdir(), name);
 }
@@ -33,8 +33,14 @@ export function isPrivate(found: Stats): boolean {
 
 /** The file of the generated secret, if a running copy of this user has one and is at the address. */
 export function generatedSecretFile(addr: string): string | undefined {
+  if (!isLoopbackAddr(addr)) return undefined;
+  // A copy on Deno without --allow-ffi cannot name its network namespace.
+  return secretFileIn(networkNamespace(), addr) ?? secretFileIn("", addr);
+}
+
+function secretFileIn(namespace: string, addr: string): string | undefined {
   try {
-    const directory = isLoopbackAddr(addr) ? privateDirectoryPath() : undefined;
+    const directory = privateDirectoryPath(namespace);
     if (directory === undefined) return undefined;
     const { process } = globalThis;
     const { lstatSync, readdirSync, readFileSync } = process.getBuiltinModule("node:fs");

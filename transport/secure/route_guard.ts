@@ -19,6 +19,8 @@ export const verifiedRequests: WeakSet<Request> = new WeakSet();
 
 /** Browsers and reverse proxies add these. Members reach each other directly, and the public must not. */
 const OUTSIDE_HEADERS = ["origin", "forwarded", "x-forwarded-for", "x-real-ip"];
+/** These show a proxy too, but a service mesh may add them to the members' own requests. */
+const MESH_HEADERS = ["via", "x-forwarded-host", "x-forwarded-proto"];
 
 const GIVE_SECRET = "give all members one 'secret'";
 const OR_OPEN = "To admit anyone, set secret: false";
@@ -111,9 +113,8 @@ export class RouteGuard {
       if (hasVerifiedClient(request, env)) return undefined;
       if (!hasSecret) return REFUSALS.unverified;
     }
-    const from = remoteAddrOf(request, env);
-    if (from === "unknown") return hasSecret ? undefined : REFUSALS.unknown;
-    if (hasSecret) return isLoopbackAddr(from) ? undefined : REFUSALS.guessable;
+    if (hasSecret) return isRemoteRequest(request, env) ? REFUSALS.guessable : undefined;
+    if (remoteAddrOf(request, env) === "unknown") return REFUSALS.unknown;
     return isLocalRequest(request, env) ? undefined : REFUSALS.remote;
   }
 }
@@ -126,10 +127,16 @@ export function hasVerifiedClient(request: Request, env: unknown): boolean {
   return socket?.authorized === true && socket.getPeerCertificate()?.raw !== undefined;
 }
 
+/** Whether the caller's address is known, and is not loopback. */
+export function isRemoteRequest(request: Request, env: unknown): boolean {
+  const from = remoteAddrOf(request, env);
+  return from !== "unknown" && !isLoopbackAddr(from);
+}
+
 /** A default nginx shows only by `connection: close`, and a default HAProxy by the public host. */
 export function isLocalRequest(request: Request, env: unknown): boolean {
-  const from = remoteAddrOf(request, env);
-  return (from === "unknown" || isLoopbackAddr(from)) && !isFromOutside(request) &&
+  return isLoopbackAddr(remoteAddrOf(request, env)) && !isFromOutside(request) &&
+    !MESH_HEADERS.some((name) => request.headers.has(name)) &&
     request.headers.get("connection") !== "close" &&
     isLoopbackAddr(request.url.split("/")[2] ?? "");
 }

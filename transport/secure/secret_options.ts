@@ -60,6 +60,9 @@ export function secretRemedy(
     `one of at least ${MIN_SECRET_CHARS} characters as ${option}, such as the output of 'openssl rand -base64 32'`;
   if (secret !== undefined) {
     if (!areShort([secret, ...acceptedSecrets])) return undefined;
+    if (secret === "false") {
+      return `Its 'secret' is the string "false", as from a variable that the program passes on: to have no secret, pass the boolean false. Otherwise give ${give}`;
+    }
     return `Its secret is short enough to be guessed: give ${give}. To rotate it in a running cluster, first list the new one in 'acceptedSecrets'`;
   }
   if (isOpen || isMutual(tls)) return undefined;

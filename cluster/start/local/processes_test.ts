@@ -170,6 +170,19 @@ describe("copies of a program", ALL, () => {
     for (const { addr } of [a, b]) assertMatch(addr, /^127\.0\.0\.1:/);
   });
 
+  it("let the CLI find their secret without --allow-ffi", {
+    ...SLOW,
+    skip: !("Deno" in globalThis),
+  }, async () => {
+    await using machine = new Machine();
+    const flags = ["net", "read", "write", "env", "sys=uid"].map((name) => `--allow-${name}`);
+    const a = await machine.start({}, mainFile("server"), ".", [...flags, "--no-prompt"]);
+    await count(a);
+    const place = { cwd: machine.tmp, env: { TMPDIR: machine.tmp } };
+    const { out } = await exits(0, ["get", "visits", "all", "--url", a.addr], place);
+    assertEquals(out.trim(), "1");
+  });
+
   it("have no secret with CK_SECRET=false, and nor do those that join them", SLOW, async () => {
     await using machine = new Machine();
     const a = await machine.start({ CK_SECRET: "false", CK_DIR: "false" });

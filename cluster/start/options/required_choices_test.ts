@@ -33,7 +33,7 @@ function missing(options: () => object, variables: object = {}): readonly string
       return [];
     } catch ({ message }) {
       return message.match(
-        /CK_\w+=false|CK_SECRET is empty|guessed|persist: true|sslmode=disable/g,
+        /CK_\w+=false|CK_SECRET is empty|guessed|the boolean false|persist: true|sslmode=disable/g,
       );
     }
   });
@@ -45,6 +45,7 @@ describe("a member beyond loopback", NEEDS, () => {
     assertEquals(missing(none), ["CK_SECRET=false", "CK_DIR=false"]);
     assertEquals(missing(none, { CK_SECRET: "false" }), ["CK_DIR=false"]);
     assertEquals(missing(none, { CK_SECRET: "short", CK_DIR: "" }), ["guessed", "CK_DIR=false"]);
+    assertEquals(missing(() => ({ secret: "false" }), { CK_DIR: "false" }), ["the boolean false"]);
     assertEquals(missing(none, { CK_SECRET: "", CK_DIR: "false" }), [
       "CK_SECRET=false",
       "CK_SECRET is empty",
