@@ -78,7 +78,8 @@ describe("copies of a program", ALL, () => {
         await formed(other);
       }
       const warnings = [b, ...others].map(({ process }) =>
-        /(\w+)\.ts runs in this directory as a separate cluster.*seeds/.exec(process.output)?.[1]
+        /(\w+)\.ts runs in this directory as a separate cluster.*createClient/.exec(process.output)
+          ?.[1]
       );
       assertEquals(warnings, [undefined, "server_main", undefined]);
 
