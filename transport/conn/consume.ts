@@ -18,4 +18,12 @@ export interface ConsumableConn extends Conn {
    * The caller must treat a chunk that is returned in the same way.
    */
   read(consume?: Consumer): Promise<Uint8Array | undefined>;
+  /** See {@link afterSent}. Only a connection whose resolved writes may still be in its own buffer has it. */
+  afterSent?(callback: () => void): void;
+}
+
+/** Calls back once the bytes of all resolved writes have reached a socket, and perhaps never if that fails. */
+export function afterSent(conn: ConsumableConn | undefined, callback: () => void): void {
+  if (conn?.afterSent === undefined) callback();
+  else conn.afterSent(callback);
 }

@@ -166,6 +166,7 @@ export class Http1Client {
     });
     const conn: RecordConn = new RecordConn(to, {
       send: (record) => uploader.send(record),
+      afterSent: (callback) => uploader.afterSent(callback),
       flushed: () => uploader.flushed(),
       // New requests would compete with the renewals that get a member its longer lease.
       onReceived: () => void (hasSlowTurns(SHORT_HOLD_MS) && uploader.prepare()),

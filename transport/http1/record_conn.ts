@@ -11,6 +11,8 @@ const WRITTEN = Promise.resolve();
 /** Sends one end's records over HTTP. */
 export interface Carrier {
   send(record: Uint8Array): void;
+  /** Calls back once all records so far have reached a socket. */
+  afterSent?(callback: () => void): void;
   /** Resolves once {@link release} would lose nothing that was sent, or has been called. */
   flushed(): Promise<void>;
   /** Ends its requests and responses. Called once. */
@@ -84,6 +86,11 @@ export class RecordConn implements Conn {
     this.#flush();
     if (this.#isReleased) return this.write(bytes);
     return this.#unsent.size === 0 ? WRITTEN : (this.#drained ??= Promise.withResolvers()).promise;
+  }
+
+  afterSent(callback: () => void): void {
+    if (this.#carrier.afterSent === undefined) callback();
+    else this.#carrier.afterSent(callback);
   }
 
   setReadDeadline(afterMs: number | undefined): void {

@@ -19,6 +19,7 @@ import { currentCredentials } from "../tls/current_credentials.ts";
 /** Below Node's 5 s keep-alive timeout, so that a request cannot race with the server's close. */
 const MAX_IDLE_MS = 3_500;
 const MAX_IDLE_SOCKETS = 16;
+const NO_BYTES = /* @__PURE__ */ new Uint8Array();
 /** A body beyond TCP's initial window takes several round trips on a socket that has sent little. */
 export const BULK_BYTES: number = 16 * 1024;
 
@@ -46,6 +47,8 @@ export interface PostOptions extends Partial<ResponseHandlers> {
 export interface Post {
   /** Sends more of the body. */
   write(bytes: Uint8Array): void;
+  /** Calls back once the socket has taken the body so far, and perhaps never if it fails. */
+  afterSent(callback: () => void): void;
   /** Records that the peer has reported receiving a part of the body. */
   recordProgress(): void;
   /** Records that more of the response is due now, and not only with the next heartbeat. */
@@ -138,6 +141,7 @@ export class SocketPool {
         unsentBytes -= bytes.length;
         if (!isOver) socket.write(bytes);
       },
+      afterSent: (callback) => void socket.write(NO_BYTES, () => callback()),
       recordProgress: () => (watch.received(), watch.sent()),
       expectData: () => watch.sent(),
       cancel: () => finish(),

@@ -50,6 +50,8 @@ export class Uploader {
   #uploads = 0;
   #upload: Upload | undefined;
   #flushed: PromiseWithResolvers<void> | undefined;
+  /** The callbacks of {@link afterSent}, each with the offset at which its records end. */
+  readonly #waiters = new Queue<{ readonly end: number; readonly callback: () => void }>();
   #isEnding = false;
   #isClosed = false;
 
@@ -64,6 +66,14 @@ export class Uploader {
     this.#append(record);
     // A server that buffers bodies stays silent until all of a large one has arrived.
     if (this.#unacknowledgedBytes <= BULK_BYTES) this.#options.expectAck();
+  }
+
+  /** Calls back once all records so far have reached a socket. Queued ones first wait for the current upload's response. */
+  afterSent(callback: () => void): void {
+    if (this.#isClosed) return;
+    if (this.#upload === undefined) return callback();
+    this.#waiters.push({ end: this.#offset + this.#unacknowledgedBytes, callback });
+    this.#passWaiters(this.#upload);
   }
 
   /** Opens an upload ahead of any record while turns are slow, as a quiet connection's next record may be a vote. */
@@ -146,8 +156,18 @@ export class Uploader {
     } catch (error) {
       return onFailure(error);
     }
+    this.#passWaiters(upload);
     if (this.#flushed !== undefined) this.#pad();
     this.#hold(upload, clock.now());
+  }
+
+  /** Lets those wait for the socket whose records end in this upload. */
+  #passWaiters({ planned, post }: Upload): void {
+    const waiters = this.#waiters;
+    while (waiters.size > 0 && waiters.at(0)!.end <= this.#offset + planned.length) {
+      const { callback } = waiters.shift()!;
+      post?.afterSent(callback);
+    }
   }
 
   /** Keeps an upload open. Single bytes of padding make the acceptor report progress, without which it counts as stalled. */

@@ -10,8 +10,14 @@ function uploading(options) {
   const requests = [];
   const post = (request) => {
     const written = request.chunks.map(({ length }) => length);
-    requests.push({ ...request, written });
-    return { write: ({ length }) => written.push(length), recordProgress() {}, cancel() {} };
+    const sent = [];
+    requests.push({ ...request, written, sent });
+    return {
+      write: ({ length }) => written.push(length),
+      afterSent: (callback) => sent.push(callback),
+      recordProgress() {},
+      cancel() {},
+    };
   };
   const uploader = new Uploader({ id: "a", clock, post, expectAck() {}, ...options });
   return { clock, requests, uploader };
@@ -33,6 +39,22 @@ async function held() {
 }
 
 describe("Uploader", () => {
+  it("reports a record as sent only by the socket of the upload that holds it", () => {
+    const { requests, uploader } = uploading({ maxHoldMs: 0, pace: () => "normal" });
+    const sent = [];
+    uploader.afterSent(() => sent.push("nothing"));
+    for (const name of ["first", "queued"]) {
+      uploader.send(new Uint8Array(9));
+      uploader.afterSent(() => sent.push(name));
+    }
+    assertEquals(sent, ["nothing"]);
+    for (const callback of requests[0].sent) callback();
+    requests[0].end(200);
+    assertEquals(sent, ["nothing", "first"]);
+    for (const callback of requests[1].sent) callback();
+    assertEquals(sent, ["nothing", "first", "queued"]);
+  });
+
   it("asks to keep its socket from its seventh upload on", () => {
     const { requests, uploader } = uploading({ maxHoldMs: 0, pace: () => "normal" });
     for (let i = 0; i < 7; i++) {

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { ConsumableConn, Consumer } from "../conn/consume.ts";
+import { afterSent, type ConsumableConn, type Consumer } from "../conn/consume.ts";
 import type { Conn } from "../transport.ts";
 
 /** Replays the bytes already read, then continues with the stream. */
@@ -30,6 +30,10 @@ export class PrefixedConn implements ConsumableConn {
 
   write(bytes: Uint8Array): Promise<void> {
     return this.#conn.write(bytes);
+  }
+
+  afterSent(callback: () => void): void {
+    afterSent(this.#conn, callback);
   }
 
   setReadDeadline(afterMs: number | undefined): void {

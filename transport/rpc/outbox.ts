@@ -1,6 +1,6 @@
 import { microtask } from "../../kit/scheduling/microtask.ts";
 import { joined } from "../../kit/pure/joined.ts";
-import { WRITTEN } from "../conn/consume.ts";
+import { afterSent, WRITTEN } from "../conn/consume.ts";
 import type { Conn } from "../../transport/transport.ts";
 
 const BACKLOG_BYTES = 32 * 1024 * 1024;
@@ -47,9 +47,9 @@ export class Outbox {
     if (!this.#isWriting) this.#schedule();
   }
 
-  /** Calls back once the stream has taken all bytes so far, and never if it fails first. */
+  /** Calls back once the stream's socket has taken all bytes so far, and never if it fails first. */
   afterWrite(callback: () => void): void {
-    if (!this.#isWriting) callback();
+    if (!this.#isWriting) afterSent(this.#connected, callback);
     else (this.#frames.length > 0 ? this.#awaitingFrames : this.#awaitingWrite).push(callback);
   }
 
@@ -90,7 +90,7 @@ export class Outbox {
   #count(writtenBytes: number): void {
     if (this.#unwrittenBytes <= MAX_UNWRITTEN_BYTES) this.#unwrittenBytes -= writtenBytes;
     if (this.#awaitingWrite.length === 0) return;
-    for (const callback of this.#awaitingWrite.splice(0)) callback();
+    for (const callback of this.#awaitingWrite.splice(0)) afterSent(this.#connected, callback);
   }
 
   readonly #stop = (error: unknown): void => {

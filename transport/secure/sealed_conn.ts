@@ -1,4 +1,4 @@
-import type { ConsumableConn, Consumer } from "../conn/consume.ts";
+import { afterSent, type ConsumableConn, type Consumer } from "../conn/consume.ts";
 import { type Conn, ConnResetError } from "../transport.ts";
 import type { CipherState } from "./cipher_state.ts";
 import type { Ciphers } from "./noise.ts";
@@ -36,6 +36,10 @@ export class SealedConn implements ConsumableConn {
   /** Encrypts synchronously, since an exiting process runs no microtask. */
   write(bytes: Uint8Array): Promise<void> {
     return this.#conn.write(bytes.length === 0 ? bytes : sealRecords(this.#sending, bytes));
+  }
+
+  afterSent(callback: () => void): void {
+    afterSent(this.#conn, callback);
   }
 
   setReadDeadline(afterMs: number | undefined): void {
