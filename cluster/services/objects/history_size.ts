@@ -2,10 +2,12 @@ import { MIB } from "./limits.ts";
 
 /** What the running `open` handlers of one object may be about to send. It is well below the hard bound. */
 export const OPENING_BYTES: number = 64 * MIB;
-/** The same with the handlers that wait and have sent nothing. It is still below the hard bound. */
+/** The same with the handlers that wait and have sent no history. It is still below the hard bound. */
 const WAITING_BYTES = 3 * OPENING_BYTES;
-/** An `open` that has sent nothing for this long waits for something else, such as a token's check. */
+/** An `open` that has sent no history for this long waits for something else, such as a token's check. */
 export const WAITING_AFTER_MS = 100;
+/** A greeting is no history. All running handlers together may send a quarter of {@link OPENING_BYTES} in this way. */
+export const MAX_GREETING_BYTES: number = 64 * 1024;
 const FIRST_GUESS_BYTES = 4 * MIB;
 
 /** Estimates what an object sends to a new socket in `open`, from the largest of the recent ones. */

@@ -24,7 +24,7 @@ export class Lanes {
   readonly #waiting: Partial<Record<Lane, Queue<QueuedEvent>>> = {};
   /** When each began, the oldest first. What they will send is not counted yet. */
   readonly #runningOpens = new Map<ObjectEvent, number>();
-  /** Those of them that wait, and have sent nothing. */
+  /** Those of them that wait, and have sent no history. */
   readonly #waitingOpens = new Set<ObjectEvent>();
   readonly #history = new HistorySize();
   #turn = 0;

@@ -9,7 +9,7 @@ import { inSpan } from "../../../../kit/tracing.ts";
 import { headersOf, listOf } from "../../../../transport/server/headers.ts";
 import { MAX_HOP_MS } from "../chain.ts";
 import { type Failure, labelOf, unknownMethodMessage } from "../failures.ts";
-import { WAITING_AFTER_MS } from "../history_size.ts";
+import { MAX_GREETING_BYTES, WAITING_AFTER_MS } from "../history_size.ts";
 import { REQUEST_TIMEOUT_MS } from "../limits.ts";
 import { callRule, decodeOptional, encodeOptional } from "../values.ts";
 import { type Channel, CREDIT_BYTES } from "../wire/bodies.ts";
@@ -283,7 +283,7 @@ class OpenEvent extends RequestEvent<Message<"open">> implements ObjectEvent {
 
   /** Lets the next `open` start, here and at the gateway. A gateway of 0.9.0 ignores this credit. */
   #waits(): void {
-    if (this.#socket!.sentBytes > 0) return;
+    if (this.#socket!.sentBytes > MAX_GREETING_BYTES) return;
     this.#slot!.lanes.openWaits(this);
     this.#slot!.onRoom();
     this.gateway.link.send({ type: "credit", id: this.request.id, bytes: 0 });

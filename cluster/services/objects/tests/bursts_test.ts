@@ -173,11 +173,15 @@ describe("a storm of sockets", () => {
     assertEquals(seen.peakOpens, Math.floor(3 * OPENING_BYTES / (LINES * LINE_LENGTH)));
   });
 
-  it("starts a match whose opens wait for each other", async () => {
+  it("starts a match whose opens wait for each other, with or without a greeting", async () => {
     const full = Promise.withResolvers();
     let players = 0;
     const env = await new TestCluster(() => ({
-      open: () => (++players === 40 && full.resolve(), full.promise),
+      open(socket) {
+        if (players < 20) socket.send("waiting for players");
+        if (++players === 40) full.resolve();
+        return full.promise;
+      },
     })).start();
     const { nowMs } = env;
     const clients = await Promise.all(range(40).map(() => new Client().connect(env.k)));
