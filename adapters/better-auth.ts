@@ -43,7 +43,7 @@ export interface SecondaryStorage {
  * ```
  *
  * @param cluster A member, a client, a promise or a function: see {@link AdapterHost}.
- * @throws {TypeError | RangeError} When an argument is invalid.
+ * @throws {TypeError | RangeError} When an argument is invalid, or `evict` is `"lru"`.
  */
 export function secondaryStorage(
   cluster: AdapterHost,
@@ -51,6 +51,11 @@ export function secondaryStorage(
 ): SecondaryStorage {
   const action = "create a secondary storage for Better Auth";
   checkArguments(action, cluster, options);
+  if (options.evict === "lru") {
+    throw new TypeError(
+      `Cannot ${action} as evict: "lru" could evict the record of a revocation: set evict: "none"`,
+    );
+  }
   const calls = new StoreCalls<string | number>(cluster, action, () => "better-auth", options);
   const remove = (key: string) =>
     calls.run((store, signal) => store.delete(storeKey(key), { signal }));

@@ -1,6 +1,6 @@
 // @ts-nocheck: test code
 // The contract. `deno task tools:check better-auth` runs the library.
-import { assertEquals, assertRejects } from "@std/assert";
+import { assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { describe, it } from "node:test";
 import { clusterOf, range } from "../cluster/store/_harness.ts";
 import { heldBytes, ODD_KEYS } from "./_harness.ts";
@@ -12,6 +12,12 @@ async function threeStorages() {
 }
 
 describe("secondaryStorage", () => {
+  it("refuses to be a cache", async () => {
+    const { members: [a] } = await clusterOf("a");
+    assertThrows(() => secondaryStorage(a, { evict: "lru" }), TypeError, "revocation");
+    secondaryStorage(a, { evict: "none" });
+  });
+
   it("shares values, whose time to live is in seconds", async () => {
     const { world, members, storages: [a, b, c] } = await threeStorages();
     const ttls = { brief: 10, zero: 0, none: undefined, past: -1 };

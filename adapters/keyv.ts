@@ -16,7 +16,7 @@ export type { AdapterOptions, CacheOptions } from "./_options.ts";
 export interface KeyvStore extends EventEmitter {
   /** Read by Keyv 5. */
   readonly opts: Record<string, unknown>;
-  /** Set by Keyv. */
+  /** Set by Keyv. A second Keyv with another namespace causes a `TypeError`. */
   namespace: string | undefined;
   /** Reads a serialized value. */
   get(key: string): Promise<any>;
@@ -77,13 +77,28 @@ export function keyvStore(
 class ClusterKeyvStore extends EventEmitter implements KeyvStore {
   /** Keyv 5 offers `iterator()` only if the URL names a database that it knows. */
   readonly opts: Record<string, unknown> = { url: "@ck/cluster, in place of redis" };
-  namespace: string | undefined = undefined;
   readonly #entries: Entries<unknown>;
+  #namespace: string | undefined;
   #isKeyv6 = false;
 
   constructor(entries: Entries<unknown>) {
     super();
     this.#entries = entries;
+  }
+
+  get namespace(): string | undefined {
+    return this.#namespace;
+  }
+
+  /** One Keyv may change its namespace. The only sign of a second is that it has added the same listener. */
+  set namespace(namespace: string | undefined) {
+    const listeners = this.listeners("error").map(String);
+    if (namespace !== this.#namespace && new Set(listeners).size < listeners.length) {
+      throw new TypeError(
+        "Cannot share a Keyv store between namespaces as each would read and clear the other's entries: call keyvStore() once for each Keyv",
+      );
+    }
+    this.#namespace = namespace;
   }
 
   /** Only Keyv 6 reads this. */

@@ -18,6 +18,16 @@ for (const [version, Keyv] of [[5, Keyv5], [6, Keyv6]]) {
     new Keyv({ store: keyvStore(member, own), throwOnErrors: true, ...options });
 
   describe(`keyvStore with Keyv ${version}`, () => {
+    it("refuses a second Keyv with another namespace, but lets one change its own", async () => {
+      const store = keyvStore((await fiveMembers()).members[0]);
+      const pages = new Keyv({ store, namespace: "old" });
+      store.on("error", () => {});
+      pages.namespace = "pages";
+      new Keyv({ store, namespace: "pages" });
+      assertThrows(() => new Keyv({ store, namespace: "revoked" }), TypeError, "once for each");
+      assertEquals(store.namespace, "pages");
+    });
+
     it("shares values, listings and deletions between members", async () => {
       const [a, b, c, d, e] = (await fiveMembers()).members.map((member) => open(member));
       const keys = range(40).map((i) => `key:${i}`);
