@@ -49,12 +49,15 @@ describe("a call that deletes or lists", () => {
     assertEquals(await Promise.all(cleared), [1, 1, 1]);
   });
 
-  it("removes no task of another key if the key is undefined", async () => {
+  it("selects no task of another key if the key is undefined", async () => {
     const { members: [a] } = await clusterOf("a");
     const tasks = queue(a, "q");
     await Promise.all([tasks.add(1, { id: "t" }), tasks.add(2, { id: "t", key: "bob" })]);
+    assertEquals((await tasks.get("t", { key: undefined })).data, 1);
     assertEquals(await tasks.remove("t", { key: undefined }), true);
-    await assertRejects(() => tasks.remove("t", { key: undefined }), TypeError, "'key'");
+    for (const method of ["get", "retry", "remove"]) {
+      await assertRejects(() => tasks[method]("t", { key: undefined }), TypeError, "'key'");
+    }
     assertEquals(await tasks.remove("t"), true);
     assertEquals(await tasks.remove("t", { key: undefined }), false);
   });
@@ -67,6 +70,11 @@ describe("a call that deletes or lists", () => {
         assertThrows(() => storage.clear("a:"), TypeError, "entries(prefix)");
         assertThrows(() => storage.clear(undefined), TypeError);
         assertThrows(() => destroy("a:"), TypeError);
+        for (const options of [undefined, null, { prefix: undefined }]) {
+          assertThrows(() => storage.entries(options), TypeError, "'prefix' is undefined");
+        }
+        assertEquals([...storage.entries({ startAfter: undefined })], [...storage.entries()]);
+        assertThrows(() => storage.append(1, { ttlMs: 1 }), TypeError, "alarm");
         assertThrows(() => storage.delete(["b:1"]), TypeError);
         assertThrows(() => storage.delete("b:1", "b:2"), TypeError);
         assertThrows(() => storage.set("b:2", 1, { ttlMs: 1 }), TypeError, "alarm");
@@ -74,6 +82,18 @@ describe("a call that deletes or lists", () => {
       },
     })).get("k");
     assertEquals(await object.check(), 1);
+  });
+
+  it("is not assumed when destroy is an object's alarm handler", async () => {
+    const { members: [a], world } = await clusterOf("a");
+    const cart = objects(a, "cart", ({ storage, alarm, destroy }) => ({
+      add: () => (storage.append("tea"), alarm("expire", new Date(0))),
+      alarm: destroy,
+      size: () => storage.size,
+    })).get("k");
+    await cart.add();
+    await world.advance(2_000);
+    assertEquals(await cart.size(), 0);
   });
 });
 

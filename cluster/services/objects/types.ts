@@ -108,7 +108,7 @@ export interface ObjectStorage {
    * assertEquals(await log.latest(), ["c", "b"]);
    * ```
    *
-   * @throws {TypeError | RangeError} When an option is unknown or invalid.
+   * @throws {TypeError | RangeError} When an option is unknown or invalid, or a prefix is given but `undefined`.
    */
   entries<V>(
     options?: string | EntriesOptions,

@@ -86,7 +86,10 @@ export class ObjectSelf implements Self {
     return (...extra: unknown[]) => {
       const action = "destroy an object";
       this.#assertHasStorage(action);
-      assertNoExtra(action, extra, "destroy(), which deletes all data of this object");
+      // As the `alarm` handler, it is given a name and a date, neither of which selects anything.
+      if (!(extra[1] instanceof Date)) {
+        assertNoExtra(action, extra, "destroy(), which deletes all data of this object");
+      }
       this.storage.clear();
       for (const name of this.#dueTimes().keys()) this.#activation.writeAlarm(name, undefined);
     };

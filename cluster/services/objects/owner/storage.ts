@@ -1,14 +1,9 @@
-import {
-  assertBoolean,
-  assertOptions,
-  assertRange,
-  assertString,
-} from "../../../../kit/pure/arguments.ts";
+import { assertBoolean, assertRange, assertString } from "../../../../kit/pure/arguments.ts";
 import { misuse } from "../../../../kit/pure/options.ts";
 import { patternWarningOf, shown } from "../../../../kit/pure/words.ts";
 import { ClusterError } from "../../../coordination/errors.ts";
 import { APPEND_MARK } from "../../../store/core/keys.ts";
-import { assertNoExtra } from "../../../store/selectors.ts";
+import { assertNoExtra, assertSelectors } from "../../../store/selectors.ts";
 import { decodeValue } from "../../../store/values.ts";
 import { appendRecordOf, storageGroupOf } from "../stored_format.ts";
 import { MIB } from "../limits.ts";
@@ -72,10 +67,10 @@ export class ActivationStorage implements ObjectStorage {
   }
 
   entries<V>(
-    options?: string | EntriesOptions,
+    ...args: [options?: string | EntriesOptions]
   ): IterableIterator<[string, V]> & IteratorObject<[string, V]> {
     this.#activation.assertActive("read");
-    const range = rangeOf(options);
+    const range = args.length === 0 ? rangeOf("") : rangeOf(args[0]);
     const warning = patternWarningOf(range.prefix, "an object's storage");
     if (warning !== undefined) this.#services.warnOnce(warning, this.#object);
     this.#sorted ??= new SortedNames(this.#encoded.keys());
@@ -114,7 +109,8 @@ export class ActivationStorage implements ObjectStorage {
     this.#writeMarks();
   }
 
-  append(value: unknown): void {
+  append(value: unknown, ...extra: unknown[]): void {
+    assertNoExtra("append a value", extra, "append(value) for each, and an alarm for expiry");
     this.set(this.#appended.next, value);
   }
 
@@ -173,10 +169,13 @@ export class ActivationStorage implements ObjectStorage {
 }
 
 /** Checks the argument of `entries`. Anything but an object is a prefix. */
-function rangeOf(options: string | EntriesOptions = ""): EntriesOptions {
-  if (typeof options !== "object" || options === null) return { prefix: String(options) };
+function rangeOf(given: string | EntriesOptions | undefined): EntriesOptions {
   const action = "read entries";
-  assertOptions(action, options, ["prefix", "start", "startAfter", "end", "reverse", "limit"]);
+  const options: EntriesOptions = typeof given === "object" && given !== null
+    ? given
+    : { prefix: given?.toString() };
+  // The first page of a listing has no bounds yet, so those may be `undefined`.
+  assertSelectors(action, options, ["prefix"], ["start", "startAfter", "end", "reverse", "limit"]);
   const { prefix, start, startAfter, end, reverse = false, limit = Infinity } = options;
   for (const [name, value] of Object.entries({ prefix, start, startAfter, end })) {
     if (value === undefined || typeof value === "string") continue;

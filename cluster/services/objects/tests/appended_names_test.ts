@@ -11,7 +11,7 @@ const inbox = ({ storage, destroy }) => ({
     range(count).forEach((i) => storage.append(i));
     return numberOf(storage.entries({ prefix: "#", reverse: true }).next().value[0]);
   },
-  names: (options) => storage.entries(options).map(([name]) => name).toArray(),
+  names: (options = {}) => storage.entries(options).map(([name]) => name).toArray(),
   set: (name) => storage.set(name, 0),
   delete: (name) => storage.delete(name),
   destroy,

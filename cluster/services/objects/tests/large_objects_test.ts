@@ -15,7 +15,7 @@ const board = ({ storage, destroy }) => ({
   },
   set: (name, value) => storage.set(name, value),
   size: () => storage.size,
-  read: (options) => storage.entries(options).toArray(),
+  read: (options = {}) => storage.entries(options).toArray(),
 });
 
 const entriesOn = ({ runtime, cluster }) =>

@@ -21,7 +21,7 @@ function storageObject({ storage, sockets }: Self, { sleep }: TestMember) {
     append: (value: unknown) => storage.append(value),
     delete: (name: string) => storage.delete(name),
     clear: () => storage.clear(),
-    values: (prefix?: string) => [...storage.entries(prefix)].map(([, value]) => value),
+    values: (prefix: string = "") => [...storage.entries(prefix)].map(([, value]) => value),
   };
 }
 

@@ -52,7 +52,7 @@ describe("a queue's get", () => {
     const { members: [a] } = await clusterOf("a");
     const tasks = queue(a, "q");
     for (const key of ["z", "m"]) await tasks.add(key, { id: "x", key });
-    const dataOf = async (key) => (await tasks.get("x", { key }))?.data;
+    const dataOf = async (key) => (await tasks.get("x", key && { key }))?.data;
     assertEquals([await dataOf("z"), await dataOf(), await dataOf("other")], ["z", "m", undefined]);
     await tasks.add("none", { id: "x" });
     assertEquals(await dataOf(), "none");

@@ -104,9 +104,17 @@ async function findTask(
   const names = await deliver(queues.query<string[]>({ type: "find", queue, id }, { signal }));
   for (const name of names.flat().sort()) {
     const found = await read(name);
-    if (found !== undefined) return found;
+    if (found === undefined) continue;
+    if ("key" in options && name !== taskName(id, undefined)) throw missingKey(action);
+    return found;
   }
   return undefined;
+}
+
+function missingKey(action: string): TypeError {
+  return new TypeError(
+    `Cannot ${action} as 'key' is undefined, and the task has one: pass it, or omit the option to select every key`,
+  );
 }
 
 /** Creates the handle of a queue. @throws {TypeError} When its name is invalid. */
@@ -148,14 +156,12 @@ export function queueClientOf<T, R = unknown>(
     const find = async () =>
       (await host.waiting(queues.query<string[]>({ type: "find", queue, id }, options))).flat();
     if (key !== undefined) await send(taskName(id, key));
-    else if (type === "remove" && "key" in options) {
+    else if ("key" in options) {
       // `failed()` yields this for a task without a key. It must not select those of every key.
       const name = taskName(id, undefined);
       await send(name);
       if (changed.size === 0 && (await find()).some((found) => found !== name)) {
-        throw new TypeError(
-          `Cannot ${action} as 'key' is undefined, and the task has one: pass it, or omit the option to select every key`,
-        );
+        throw missingKey(action);
       }
     } else await Promise.all((await find()).map(send));
     return changed.size > 0;
