@@ -1,5 +1,5 @@
 import { defaultLogger, LogThrottle } from "./logger.ts";
-import { hintFor, type OptionPlaces } from "./pure/options.ts";
+import { hintFor } from "./pure/options.ts";
 
 const logged = /* @__PURE__ */ new LogThrottle(Infinity);
 
@@ -11,7 +11,6 @@ export function warnIgnored(
   factory: string,
   options: unknown,
   known: readonly string[] = [],
-  places?: OptionPlaces,
 ): void {
   if (typeof options !== "object" || options === null) return;
   // Unlike `Object.keys`, this allocates nothing, which matters in calls such as `propose`.
@@ -20,7 +19,7 @@ export function warnIgnored(
     if (logged.pass(`${factory} ${name}`, 0) === undefined) continue;
     const rule = known.length === 0 ? "it takes no options" : `known are ${known.join(", ")}`;
     defaultLogger(false).warn(
-      `${factory}() ignores the option '${name}': ${rule}${hintFor(name, known, "", places)}`,
+      `${factory}() ignores the option '${name}': ${rule}${hintFor(name, known, "")}`,
     );
   }
 }

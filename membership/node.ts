@@ -5,6 +5,7 @@
  */
 import { nativeRoutes } from "../transport/server/native_routes.ts";
 import { warnIgnored } from "../kit/ignored_options.ts";
+import { assertNoOptions } from "../kit/pure/arguments.ts";
 import { guardListeners } from "../kit/guard.ts";
 import { NodeJournal } from "./status/journal.ts";
 import { type NodePageOptions, nodePageRoutes } from "./status/routes.ts";
@@ -192,6 +193,7 @@ export class Node extends TypedEventTarget<NodeEventMap> implements AsyncDisposa
 
   /** `GET /metrics` with the node's metrics, for `app.route("/", node.metricsRoutes())` or a port of its own. */
   metricsRoutes(): Hono {
+    assertNoOptions("create the routes of a node's metrics", arguments[0]);
     return nativeRoutes(
       metricsRoutes(this.registry, { readFailed: this.#parts.reports.metricFailed }),
     );

@@ -7,7 +7,7 @@ import { Hono as App } from "hono";
 import { joinFamilies } from "./_exposition.ts";
 import { FailedReads, type ReadFailed } from "./_failed_reads.ts";
 import type { Registry } from "./registry.ts";
-import { warnIgnored } from "../kit/ignored_options.ts";
+import { assertOptions } from "../kit/pure/arguments.ts";
 
 /** Hono's application, as `app.route()` takes it. */
 export type Hono = App;
@@ -39,7 +39,7 @@ export interface MetricsRoutesOptions {
  * ```
  */
 export function metricsRoutes(registry: Registry, options: MetricsRoutesOptions = {}): Hono {
-  warnIgnored("metricsRoutes", options, ["readFailed"]);
+  assertOptions("create the routes of metrics", options, ["readFailed"]);
   const failures = new FailedReads(registry, options.readFailed);
   return new App().get("/metrics", async (context) => {
     const text = await registry.metrics().catch(() => oneByOne(registry, failures));

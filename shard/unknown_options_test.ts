@@ -1,23 +1,10 @@
 // @ts-nocheck: test code
-import { assertEquals } from "@std/assert";
+import { assertEquals, assertThrows } from "@std/assert";
 import { it } from "node:test";
 import { ring } from "./mod.ts";
 
-it("a lookup warns of an unknown option once, and keeps its result", () => {
+it("a lookup refuses an unknown option, which would place keys differently", () => {
   const placement = ring().place(["a", "b", "c"]);
-  const [{ warn }, warnings] = [console, []];
-  console.warn = (message) => warnings.push(message);
-  try {
-    placement.owners("ada", 2, { spreadZones: true, atMost: true });
-    assertEquals(warnings, []);
-    for (let i = 0; i < 2; i++) {
-      const owners = placement.owners("ada", 2, { atMost: true, spreadZone: true });
-      assertEquals(owners, placement.owners("ada", 2));
-    }
-  } finally {
-    console.warn = warn;
-  }
-  assertEquals(warnings, [
-    "A lookup ignores the option 'spreadZone': known are spreadZones, atMost",
-  ]);
+  assertEquals(placement.owners("ada", 2, { spreadZones: true, atMost: true }).length, 2);
+  assertThrows(() => placement.owners("ada", 2, { spreadZone: true }), TypeError, "spreadZones");
 });

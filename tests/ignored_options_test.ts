@@ -1,8 +1,9 @@
 // @ts-nocheck: test code
-import { assertEquals, assertMatch, assertThrows } from "@std/assert";
+import { assertEquals, assertMatch, assertRejects, assertThrows } from "@std/assert";
 import { describe, it } from "node:test";
 import { coordinator, elect } from "../cluster/services/jobs/mod.ts";
 import { memConnPair, memFetch, memListener } from "../memconn/mod.ts";
+import { metricsRoutes } from "../metrics/routes.ts";
 import { channel } from "../cluster/services/messaging.ts";
 import { Cluster, gossip, memory, memoryNetwork, Node } from "../mod.ts";
 import { Group, line } from "../raft/node/_harness_nodes.ts";
@@ -23,14 +24,11 @@ function warningsOf(act) {
 }
 
 describe("an option that a factory ignores", () => {
-  it("is named once, with its right place and without its value", () => {
-    const create = () => assertEquals(gossip({ seeds: [], secret: "hidden" }).name, "gossip");
-    assertEquals(
-      warningsOf(create),
-      ["seeds", "secret"].map((name) =>
-        `gossip() ignores the option '${name}': it takes no options. '${name}' belongs to Cluster.join()`
-      ),
-    );
+  it("is named once, without its value", () => {
+    const create = () => memoryNetwork({ secret: "hidden" });
+    assertEquals(warningsOf(create), [
+      "memoryNetwork() ignores the option 'secret': it takes no options",
+    ]);
     assertEquals(warningsOf(create), []);
   });
 
@@ -51,8 +49,10 @@ describe("an option that a factory ignores", () => {
       assertEquals(warningsOf(() => create()), []);
       assertMatch(warningsOf(() => create({ odd: 1 }))[0], RegExp(`^${name}.. ignores .*'odd'`));
     }
-    const node = () => new Node({ name: "a", clusterName: "x", advertiseAddr, transport });
-    assertEquals(warningsOf(() => node().metricsRoutes()), []);
+    const node = new Node({ name: "a", clusterName: "x", advertiseAddr, transport });
+    assertEquals(warningsOf(() => node.metricsRoutes()), []);
+    assertThrows(() => node.metricsRoutes({ token: true }), TypeError, "no option 'token'");
+    assertThrows(() => metricsRoutes(node.registry, { token: true }), TypeError, "'token'");
   });
 });
 
@@ -61,13 +61,15 @@ describe("a service that has no options", () => {
     await using cluster = await Cluster.join({ coordination: memory() });
     const options = { signal: AbortSignal.abort() };
     assertThrows(() => channel(cluster, "news", options), TypeError, "no option 'signal'");
+    assertThrows(() => gossip({ dir: "data" }), TypeError, "no option 'dir'");
+    assertThrows(() => gossip({ secret: "s" }), TypeError, "'secret' belongs to Cluster.join()");
     assertThrows(() => coordinator(cluster, options), TypeError, "no option 'signal'");
     assertThrows(() => elect(cluster, "x", () => {}, options), TypeError, "no option 'signal'");
   });
 });
 
-describe("an option that a method ignores", () => {
-  it("is reported by each call of a RaftNode, and a correct one is not", async () => {
+describe("an unknown option of a method", () => {
+  it("is refused by each call of a RaftNode, and a correct one is not", async () => {
     const group = new Group();
     await group.bootstrap(["a"]);
     const node = await group.leader();
@@ -84,9 +86,9 @@ describe("an option that a method ignores", () => {
       snapshot: [[], { signal }],
     };
     for (const [name, [args, known]] of Object.entries(calls)) {
-      const call = (options) => warningsOf(() => node[name](...args, options).catch(() => {}));
-      assertEquals(call(known), []);
-      assertMatch(call({ timeout: 1 })[0], RegExp(`^${name}.. ignores the option 'timeout'`));
+      const outcome = await group.time.value(node[name](...args, known).catch((error) => error));
+      assertEquals(outcome instanceof TypeError, false);
+      await assertRejects(() => node[name](...args, { timeout: 1 }), TypeError, "'timeout'");
     }
     await group.time.value(group.close());
   });

@@ -4,13 +4,12 @@
  *
  * @module
  */
-import { assertRange } from "../../kit/pure/arguments.ts";
+import { assertNoOptions, assertRange } from "../../kit/pure/arguments.ts";
 import { assertKnown } from "../../kit/pure/options.ts";
 import { type Backend, type Coordination, coordination, memberPlaces } from "./coordination.ts";
 import { dirOption } from "./dir_option.ts";
 import type { StrategyOptions } from "./strategy.ts";
 import { loadModule } from "../../kit/load_module.ts";
-import { warnIgnored } from "../../kit/ignored_options.ts";
 
 /** Options of {@link raft}. */
 export interface RaftCoordinationOptions {
@@ -85,7 +84,7 @@ export function raft(options: RaftCoordinationOptions = {}): Coordination {
  * ```
  */
 export function gossip(): Coordination {
-  warnIgnored("gossip", arguments[0], [], memberPlaces());
+  assertNoOptions("coordinate by gossip", arguments[0], memberPlaces());
   return coordination("gossip", GOSSIP);
 }
 

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { assertKnown, misuse, withDefaults } from "./options.ts";
+import { assertKnown, hintFor, misuse, type OptionPlaces, withDefaults } from "./options.ts";
 import { shown } from "./words.ts";
 
 /** @throws {TypeError} Unless `options` is an object with only known options. */
@@ -15,11 +15,14 @@ export function assertOptions(action: string, options: unknown, known: readonly 
 }
 
 /** For a function that has no options. @throws {TypeError} When it is given one, which would have no effect. */
-export function assertNoOptions(action: string, options: unknown): void {
+export function assertNoOptions(action: string, options: unknown, places?: OptionPlaces): void {
   if (typeof options !== "object" || options === null || Array.isArray(options)) return;
   const [name] = Object.keys(options);
   if (name === undefined) return;
-  throw new TypeError(`Cannot ${action} as there is no option '${name}': the call takes none`);
+  const hint = hintFor(name, [], "", places);
+  throw new TypeError(
+    `Cannot ${action} as there is no option '${name}': the call takes none${hint}`,
+  );
 }
 
 /** `withDefaults()`, whose error also suggests the nearest name. */

@@ -3,8 +3,7 @@
  *
  * @module
  */
-import { warnIgnored } from "../../kit/ignored_options.ts";
-import { assertRange } from "../../kit/pure/arguments.ts";
+import { assertOptions, assertRange } from "../../kit/pure/arguments.ts";
 import { nextTurn } from "../../kit/scheduling/next_turn.ts";
 import type { TypedEventTarget } from "../../kit/typed_event_target.ts";
 import { watch } from "../../kit/watch.ts";
@@ -213,8 +212,7 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
    * @throws {TypeError} When the command is not a `Uint8Array`. Nothing was proposed.
    */
   propose(command: Uint8Array, options: ProposeOptions = {}): Promise<Committed<Result>> {
-    warnIgnored("propose", options, PROPOSE_OPTIONS);
-    return this.#calls.propose(command, options);
+    return refusalOf("propose", options, PROPOSE_OPTIONS) ?? this.#calls.propose(command, options);
   }
 
   /**
@@ -225,8 +223,7 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
    * @throws {ReadError} When no leader responds in time.
    */
   readIndex(options: CallOptions = {}): Promise<Index> {
-    warnIgnored("readIndex", options, CALL_OPTIONS);
-    return this.#calls.readIndex(options);
+    return refusalOf("get a read index", options, CALL_OPTIONS) ?? this.#calls.readIndex(options);
   }
 
   /**
@@ -236,8 +233,8 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
    * @throws {ReadError} When this node is not the leader, or no quorum responds in time.
    */
   verifyLeader(options: CallOptions = {}): Promise<void> {
-    warnIgnored("verifyLeader", options, CALL_OPTIONS);
-    return this.#calls.verifyLeader(options);
+    return refusalOf("verify the leader", options, CALL_OPTIONS) ??
+      this.#calls.verifyLeader(options);
   }
 
   /**
@@ -247,8 +244,7 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
    * @throws {ProposalError} When the entry was not committed.
    */
   barrier(options: ProposeOptions = {}): Promise<Index> {
-    warnIgnored("barrier", options, PROPOSE_OPTIONS);
-    return this.#calls.barrier(options);
+    return refusalOf("commit a barrier", options, PROPOSE_OPTIONS) ?? this.#calls.barrier(options);
   }
 
   /**
@@ -258,8 +254,8 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
    * @throws {TransferError} When the transfer fails. A leader then resumes accepting proposals.
    */
   transferLeadership(to?: NodeId, options: CallOptions = {}): Promise<void> {
-    warnIgnored("transferLeadership", options, CALL_OPTIONS);
-    return this.#calls.transfer(to, options);
+    return refusalOf("transfer leadership", options, CALL_OPTIONS) ??
+      this.#calls.transfer(to, options);
   }
 
   /**
@@ -310,8 +306,8 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
     changes: readonly MemberChange[],
     options: ChangeOptions = {},
   ): Promise<Index> {
-    warnIgnored("changeMembership", options, CHANGE_OPTIONS);
-    return this.#calls.change({ type: "change", changes, transition: "auto" }, options);
+    return refusalOf("change the membership", options, CHANGE_OPTIONS) ??
+      this.#calls.change({ type: "change", changes, transition: "auto" }, options);
   }
 
   /**
@@ -330,8 +326,7 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
    * @throws {Error} When the snapshot cannot be stored. The node keeps the previous one.
    */
   snapshot(options: { readonly signal?: AbortSignal } = {}): Promise<SnapshotMeta> {
-    warnIgnored("snapshot", options, ["signal"]);
-    return this.#calls.snapshot(options);
+    return refusalOf("take a snapshot", options, ["signal"]) ?? this.#calls.snapshot(options);
   }
 
   /** Starts an election now. With `leaseReads`, it has no effect until the lease has expired. */
@@ -379,5 +374,18 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
   /** The same as {@link RaftNode.close}. */
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
+  }
+}
+
+/** Returns a rejection for an unknown option. A misspelt `session` would otherwise apply a command twice. */
+function refusalOf(
+  action: string,
+  options: unknown,
+  known: readonly string[],
+): Promise<never> | undefined {
+  try {
+    assertOptions(action, options, known);
+  } catch (error) {
+    return Promise.reject(error);
   }
 }

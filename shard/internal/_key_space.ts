@@ -104,9 +104,6 @@ export function hashOption(
   return new KeySpace(withDefaults(action, options, { hash: xxh64 }).hash);
 }
 
-/** Whether a lookup has had an unknown option. Only the first is reported. */
-let hasWarned = false;
-
 /** Returns the number of owners for a lookup among `have` nodes; throws if there are too few. */
 export function ownerCount(count: number, have: number, options?: LookupOptions): number {
   if (!Number.isInteger(count) || count < 0) {
@@ -115,11 +112,8 @@ export function ownerCount(count: number, have: number, options?: LookupOptions)
     );
   }
   for (const name in options) {
-    if (name === "spreadZones" || name === "atMost" || hasWarned) continue;
-    hasWarned = true;
-    // Earlier releases ignored unknown options, so this must not throw, and `shard/` has no logger.
-    // deno-lint-ignore purity/core purity/quiet no-console
-    console.warn(`A lookup ignores the option '${name}': known are spreadZones, atMost`);
+    if (name === "spreadZones" || name === "atMost") continue;
+    throw new TypeError(misuse("look up owners", "its options are spreadZones and atMost", name));
   }
   if (count > have && options?.atMost !== true) throw new NotEnoughNodesError(count, have);
   return Math.min(count, have);
