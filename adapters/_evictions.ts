@@ -4,7 +4,9 @@
  *
  * @module
  */
+import type { Caller } from "../cluster/coordination/engine.ts";
 import { redeclareInProcess } from "../cluster/member/handles/redeclarations.ts";
+import { isCache } from "../cluster/store/outages.ts";
 import { trimOldest } from "../kit/pure/trim_oldest.ts";
 import type { ReadyHost } from "./_host.ts";
 import type { AdapterOptions } from "./_options.ts";
@@ -35,14 +37,34 @@ export function evictionCheck(
     const stores = claims.get(host) ?? new Map<string, Claim>();
     const other = stores.get(store);
     if (other?.isReplaced === false && other.isCache !== claim.isCache) {
-      const quoted = JSON.stringify(store);
-      throw new TypeError(
-        `Cannot ${action} as two adapters share the store ${quoted} and only one has evict: "lru", which would evict the entries of both. ` +
-          `Give the cache its own 'name', clear its old entries from ${quoted}, and set evict: "none" on the other adapter`,
-      );
+      throw disagreement(action, store);
     }
     stores.delete(store);
     claims.set(host, stores.set(store, claim));
     trimOldest(stores, MAX_STORES);
   };
+}
+
+/**
+ * Checks an adapter against the policy that another process, or an earlier deploy, has committed.
+ * One with a `name` or a policy of its own has chosen its store's policy.
+ *
+ * @throws {TypeError} If the adapter's default store evicts.
+ */
+export function assertNoInheritedEviction(
+  action: string,
+  { name, evict, maxBytes }: AdapterOptions,
+  context: Caller,
+  store: string,
+): void {
+  if ((name ?? evict ?? maxBytes) !== undefined) return;
+  if (isCache(context, store)) throw disagreement(action, store);
+}
+
+function disagreement(action: string, store: string): TypeError {
+  const quoted = JSON.stringify(store);
+  return new TypeError(
+    `Cannot ${action} as two adapters share the store ${quoted} and only one has evict: "lru", which would evict the entries of both. ` +
+      `Give the cache its own 'name', clear its old entries from ${quoted}, and set evict: "none" on the other adapter`,
+  );
 }

@@ -18,7 +18,7 @@ import { checkPolicy } from "../cluster/store/caller/arguments.ts";
 import { timedOut } from "../cluster/store/call_timeout.ts";
 import { Deadlines } from "../cluster/store/deadlines.ts";
 import { CUT_OFF_TIMEOUT_MS, failoverMs } from "../cluster/store/outages.ts";
-import { evictionCheck } from "./_evictions.ts";
+import { assertNoInheritedEviction, evictionCheck } from "./_evictions.ts";
 import type { AdapterHost, ReadyHost } from "./_host.ts";
 import type { AdapterOptions } from "./_options.ts";
 import type { Caller, Engine } from "../cluster/coordination/engine.ts";
@@ -80,6 +80,8 @@ export class StoreCalls<V> {
       },
       isWaiting: () => this.#countWaiting() > 0,
     });
+    // A later refusal could only fail calls, and Keyv reports a failed read as a miss.
+    if (this.#context) assertNoInheritedEviction(action, options, this.#context, this.#name);
   }
 
   /** The store's name; empty until the member has joined. */

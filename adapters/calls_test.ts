@@ -133,6 +133,15 @@ describe("an adapter's clear", () => {
 });
 
 describe("adapters that share a store", () => {
+  it("must not inherit the eviction of another member's unnamed cache", async () => {
+    const { members: [a, b] } = await clusterOf("ab");
+    await keyvStore(a, { evict: "lru" }).set("page", "1");
+    await b.store("keyv").get("page", { from: "leader" });
+    assertThrows(() => keyvStore(b), TypeError, 'set evict: "none"');
+    keyvStore(b, { evict: "none" });
+    keyvStore(b);
+  });
+
   it("must agree on evict, in either order, and the refused one changes no policy", async () => {
     const { members: [a] } = await clusterOf("a");
     await keyvStore(a).set("revoked", "1");
