@@ -184,10 +184,10 @@ export function createRuntime(
   if (simulatedHost === undefined) runtime.calls.onStop(collectNearLimit(clock));
   if (ownsProcess) {
     runtime.calls.onStop(onProcessExit((isCertain) => {
-      if (isCertain) saveAtOnce(runtime);
+      saveAtOnce(runtime);
       if (isCertain) runtime.calls.stop();
       announceExit(runtime);
-    }));
+    }, () => runtime.backupFile?.revokeExit()));
   }
   return runtime;
 }

@@ -6,6 +6,14 @@
 import { isGranted, memberVariable } from "../../kit/environment.ts";
 import { misuse } from "../../kit/pure/options.ts";
 
+/** What makes a value of `CK_DIR` another path than the one that was meant. */
+const FAULTS: readonly (readonly [RegExp, string])[] = [
+  [/\r/, "a carriage return"],
+  [/^\s*["']/, "quotes"],
+  [/^\s|\s$/, "white space at an end"],
+  [/^false$/i, "capitals in false"],
+];
+
 /**
  * Completes `dir` from `CK_DIR`.
  *
@@ -21,13 +29,14 @@ export function dirOption(action: string, dir: unknown): string | false | undefi
 /**
  * Reads `CK_DIR`, as {@link dirOption} returns it.
  *
- * @throws {TypeError} When it has the quotes or the line ending of the file that it came from.
+ * @throws {TypeError} When it has the quotes, spaces or line ending of the file that it came from, or misspells `false`.
  */
 export function dirVariable(action: string): string | false | undefined {
   const value = memberVariable("CK_DIR");
-  if (value === undefined || !/^\s*["']|\r/.test(value)) return value === "false" ? false : value;
-  const meant = value.trim().replace(/^["']|["']$/g, "");
-  const fault = value.includes("\r") ? "a carriage return" : "quotes";
+  if (value === "false") return false;
+  const fault = FAULTS.find(([pattern]) => pattern.test(value ?? ""))?.[1];
+  if (value === undefined || fault === undefined) return value;
+  const meant = value.trim().replace(/^["']|["']$/g, "").replace(/^false$/i, "false");
   const move = holdsFiles(value)
     ? `. The folder ${JSON.stringify(value)} already holds data: move it there first`
     : "";

@@ -106,6 +106,8 @@ export interface Control {
   signalled(signal: "SIGTERM" | "SIGINT"): void;
   /** Sets `COUNTER.exited` when it is done. */
   announceExit(isCertain: boolean): void;
+  /** The process has survived an exit that was not certain. */
+  revokeExit(): void;
   propose(command: Command, options: CallOptions): Promise<Outcome>;
   setMember(member: MemberOptions): void;
   setCredentials(credentials: TlsCredentials): void;
@@ -132,6 +134,7 @@ export const CONTROL: Interface<Control> = {
     hasRunningJobs: "essential",
     signalled: "notification",
     announceExit: "notification",
+    revokeExit: "notification",
     propose: "request",
     setMember: "notification",
     setCredentials: "notification",

@@ -20,22 +20,22 @@ export function backUp(
   return writeBackup(framesOf(context, leaders, options));
 }
 
-/** The bytes of a backup, without any wait. `undefined` unless this member leads all data. */
+/** The bytes of a backup, without any wait. `undefined` unless this member has an in-sync replica of all data. */
 export function backUpLocally(
   { state, data }: StoreContext,
   formats: StoredFormats,
 ): Generator<Uint8Array> | undefined {
-  const leaders = [...state.partitions.keys()].filter((partition) => data.hasData(partition))
-    .map((partition) => data.completeLeader(partition));
-  if (state.restore !== undefined || leaders.includes(undefined)) return undefined;
+  const replicas = [...state.partitions.keys()].filter((partition) => data.hasData(partition))
+    .map((partition) => data.replica(partition));
+  if (state.restore !== undefined || replicas.includes(undefined)) return undefined;
   return (function* () {
     const { head, add, tail } = envelope();
     let token = state.version;
     yield head;
     for (const frame of stateFrames(state)) yield add(encodeFrame(frame));
-    for (const leader of leaders) {
-      const { entries, log } = leader!.replica;
-      // The log's tail may have a write that an earlier leader acknowledged.
+    for (const replica of replicas) {
+      const { entries, log } = replica!;
+      // The log's tail may have a write that a leader has acknowledged.
       const view = entries.openView(log.after(log.commitIndex, Infinity));
       for (const page of pagesOf(view, formats)) {
         token = Math.max(token, page.token);

@@ -1,11 +1,13 @@
 /**
  * The backup that keeps the data of unconfigured copies through a clean stop. When no copy stays,
  * the controller saves it after the work of all has ended, and the others serve it until it has.
+ * Copies that cannot wait for that leave a mark, and the last of them saves its own replicas.
  *
  * @module
  */
 import { wordOf } from "../../../kit/pure/words.ts";
 import { pause } from "../../../kit/scheduling/clock_waits.ts";
+import type { MemberRecord } from "../../coordination/core/state.ts";
 import type { MemberRuntime } from "../member_runtime.ts";
 import type { PeerProgress, Progress } from "./peer_progress.ts";
 import { hasData, lastReplicaCount, stayingMembers } from "./successors.ts";
@@ -33,8 +35,14 @@ export interface BackupFile {
   load(runtime: MemberRuntime, signal: AbortSignal | undefined): Promise<void>;
   /** Makes copies that start from now on wait until this one has closed. */
   announceStop(): void;
-  /** Makes the next start report that the data was not saved. */
-  abandon(): void;
+  /**
+   * Records that this copy will save nothing later. Unless a backup appears, the next start reports the loss.
+   *
+   * @returns Those of `peerIds` that have recorded it too. Of two simultaneous calls, at least one sees the other.
+   */
+  markExit(processId: string, peerIds: readonly string[]): readonly string[];
+  /** Removes this copy's mark, and a backup that it has saved, as it goes on running after all. */
+  revokeExit(): void;
   begin(): Draft;
   /** Whether a copy runs that has none of these addresses. */
   hasOtherCopy(addrs: readonly string[]): Promise<boolean>;
@@ -60,7 +68,7 @@ export async function saveFinalBackup(
   try {
     await settle(runtime, file, steps);
   } catch (error) {
-    if (!saveAtOnce(runtime)) reportLoss(runtime, file, error);
+    saveAtOnce(runtime, (addr) => steps.peers.statusOf(addr) === "gone", error);
   }
 }
 
@@ -128,37 +136,50 @@ async function save(
 }
 
 /**
- * Saves the data of a copy that leads all of it, without a turn of the event loop: for a process
- * that exits before its member has closed.
+ * Saves this copy's replicas without a turn of the event loop, unless a copy still runs that can save
+ * later. It is for a process that exits before its member has closed, and for a copy without a majority.
  *
- * @returns Whether nothing is left to do.
+ * @param isGone Whether the copy at an address is known to have ended without a mark.
+ * @param cause Why the copies could not save together.
  */
-export function saveAtOnce(runtime: MemberRuntime): boolean {
-  const { backupFile: file, state } = runtime;
-  if (file === undefined || !hasData(state) || file.isPending) return true;
-  const chunks = stayingMembers(runtime).length === 0 ? runtime.backups.localChunks() : undefined;
-  if (chunks === undefined) return false;
+export function saveAtOnce(
+  runtime: MemberRuntime,
+  isGone: (addr: string) => boolean = () => false,
+  cause: unknown = "the copies exited without close()",
+): void {
+  const { backupFile: file, state, local, logger } = runtime;
+  if (file === undefined || !hasData(state) || file.isPending) return;
+  const hasAll = ({ id }: MemberRecord): boolean =>
+    state.partitions.every(({ storeGeneration, inSync }) =>
+      storeGeneration === undefined || inSync.some(({ member }) => member === id)
+    );
+  const own = state.members.find(({ id }) => id === local.member)?.session;
+  const peers = state.members.filter(({ id, addr, session }) =>
+    id !== local.member && session !== undefined && !isGone(addr)
+  );
   let draft: Draft | undefined;
   try {
+    const peerIds = peers.map(({ session }) => session!.processId);
+    const exited = file.markExit(own?.processId ?? crypto.randomUUID(), peerIds);
+    const running = peers.filter(({ session }) => !exited.includes(session!.processId));
+    if (running.some((peer) => peer.leaving === undefined || hasAll(peer))) return;
+    const chunks = runtime.failure === undefined ? runtime.backups.localChunks() : undefined;
+    if (chunks === undefined) {
+      // One that has all data may be saving it, and so may those that run.
+      if (running.length > 0 || peers.some(hasAll)) return;
+      throw cause;
+    }
     file.announceStop();
     draft = file.begin();
     for (const chunk of chunks) draft.write(chunk);
     draft.commit();
   } catch (error) {
-    reportLoss(runtime, file, error);
+    logger.error(
+      `cannot save the data for the next start (${wordOf(error)}): set CK_DIR to keep it on disk`,
+    );
   } finally {
     draft?.discard();
   }
-  return true;
-}
-
-function reportLoss(runtime: MemberRuntime, file: BackupFile, error: unknown): void {
-  // A copy that has handed off everything cannot tell what becomes of it.
-  if (lastReplicaCount(runtime) === 0) return;
-  file.abandon();
-  runtime.logger.error(
-    `cannot save the data for the next start (${wordOf(error)}): set CK_DIR to keep it on disk`,
-  );
 }
 
 /** The addresses of the other members that have a session. */

@@ -6,19 +6,23 @@
  *
  * `PROGRAM.stopping-PORT` marks a copy that stops with all others. A port names the file's owner,
  * and another copy takes over or removes the files of one that no longer runs.
+ * `PROGRAM.exited-PROCESS` marks a copy that has ended without waiting for the save. It outlasts the
+ * copy's hold on its port, so it has the session's process id instead.
  *
  * @module
  */
 import {
   closeSync,
+  constants,
   fsyncSync,
   openSync,
   readdirSync,
   renameSync,
   rmSync,
+  statSync,
   writeFileSync,
 } from "node:fs";
-import { open, rename, rm, writeFile } from "node:fs/promises";
+import { access, open, rename, rm, writeFile } from "node:fs/promises";
 import { homedir } from "node:os";
 import { isAbsolute, join } from "node:path";
 import { systemClock } from "../../../kit/clock.ts";
@@ -37,6 +41,8 @@ import { ensurePrivate } from "./program.ts";
 import { isTestRun } from "./test_run.ts";
 
 const POLL_MS = 25;
+/** After this time, no copy still lists a session that another has seen end. */
+const MARK_KEPT_MS = 60_000;
 const CHUNK_BYTES = 256 * 1024;
 
 /** The running copies of a program. */
@@ -57,6 +63,7 @@ function stateDirectory(): string {
  * log says so, and the copy runs without.
  *
  * @param copies Or why copies do not find each other.
+ * @throws {Error} When it is impossible, but there is saved data.
  */
 export async function openSavedData(
   copies: Copies | string,
@@ -66,13 +73,16 @@ export async function openSavedData(
 ): Promise<SavedData | undefined> {
   const { isMemoryChosen, hasConsensus = true } = backendOf(coordination)!;
   if (isMemoryChosen || !hasConsensus || isTestRun()) return undefined;
+  let saved: SavedData | undefined;
   try {
     if (typeof copies === "string") throw new Error(copies);
-    const saved = new SavedData(stateDirectory(), copies, port, logger);
+    saved = new SavedData(stateDirectory(), copies, port, logger);
     await saved.prepare(signal);
     return saved;
   } catch (error) {
     signal?.throwIfAborted();
+    // It would otherwise come back at a later start, in place of newer data.
+    if (saved?.isPending) throw saved.loadError(error);
     logger.warn(
       `the data will end with the last copy (${
         wordOf(error)
@@ -88,7 +98,9 @@ export class SavedData implements BackupFile {
   readonly #copies: Copies;
   readonly #logger: Logger;
   readonly #port: number;
-  #stop: "announced" | "abandoned" | undefined;
+  #isStopping = false;
+  /** The files that {@link revokeExit} removes. */
+  readonly #exitFiles = new Set<string>();
 
   constructor(directory: string, copies: Copies, port: number, logger: Logger) {
     this.#port = port;
@@ -104,18 +116,22 @@ export class SavedData implements BackupFile {
    */
   async prepare(signal: AbortSignal | undefined): Promise<void> {
     await ensurePrivate(this.#directory, "XDG_STATE_HOME");
-    await writeFile(join(this.#directory, ".gitignore"), "*\n"); // a home can be a repository
+    await access(this.#directory, constants.W_OK);
+    // A home can be a repository. A full disk must not prevent the load.
+    await writeFile(join(this.#directory, ".gitignore"), "*\n").catch(() => {});
     for (;; await pause(systemClock(), POLL_MS)) {
       signal?.throwIfAborted();
-      const owned = this.#files().filter(({ kind }) => kind === "stopping" || kind === "saving");
-      if (owned.length === 0) return;
+      const marks = this.#files().filter(({ kind }) => /^(stopping|saving|exited)$/.test(kind));
+      if (marks.length === 0) return;
       const running = await this.#copies.runningPorts();
+      const owned = marks.filter(({ kind }) => kind !== "exited" || running.length === 0);
+      if (owned.length === 0) return;
       if (owned.some(({ port }) => running.includes(port))) continue;
       // A copy that has just closed has removed its own.
       const left = this.#files().filter(({ path }) => owned.some((one) => one.path === path));
       if (left.length > 0 && running.length === 0 && !this.isPending) {
         this.#logger.error(
-          "the last stop was cut short before its data was saved, so this cluster starts empty: give a stop more time, or set CK_DIR to keep the data on disk",
+          "the last stop was cut short before its data was saved, so this cluster starts empty: await close() and give it time, or set CK_DIR to keep the data on disk",
         );
       }
       for (const { path } of left) await rm(path, { force: true });
@@ -146,8 +162,8 @@ export class SavedData implements BackupFile {
   }
 
   announceStop(): void {
-    if (this.#stop !== undefined) return;
-    this.#stop = "announced";
+    if (this.#isStopping) return;
+    this.#isStopping = true;
     try {
       writeFileSync(this.#path(`stopping-${this.#port}`), "", { mode: 0o600 });
     } catch {
@@ -155,9 +171,26 @@ export class SavedData implements BackupFile {
     }
   }
 
-  abandon(): void {
-    this.announceStop();
-    this.#stop = "abandoned";
+  markExit(processId: string, peerIds: readonly string[]): readonly string[] {
+    const own = this.#path(`exited-${processId}`);
+    writeFileSync(own, "", { mode: 0o600 });
+    this.#exitFiles.add(own);
+    const marks = this.#files().filter(({ kind }) => kind === "exited");
+    for (const { path, owner } of marks) {
+      const sinceMs = statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? Infinity;
+      const isStale = !peerIds.includes(owner) && Date.now() - sinceMs > MARK_KEPT_MS;
+      if (isStale) rmSync(path, { force: true });
+    }
+    return peerIds.filter((id) => marks.some(({ owner }) => owner === id));
+  }
+
+  revokeExit(): void {
+    if (this.#exitFiles.size === 0) return;
+    for (const path of [...this.#exitFiles, this.#path(`stopping-${this.#port}`)]) {
+      rmSync(path, { force: true });
+    }
+    this.#exitFiles.clear();
+    this.#isStopping = false;
   }
 
   begin(): Draft {
@@ -174,6 +207,7 @@ export class SavedData implements BackupFile {
         fsyncSync(file!);
         close();
         renameSync(path, this.#path("backup"));
+        if (this.#exitFiles.size > 0) this.#exitFiles.add(this.#path("backup"));
         this.#logger.info("saved the data for the next start", { file: this.#path("backup") });
       },
       discard() {
@@ -191,7 +225,17 @@ export class SavedData implements BackupFile {
 
   /** Lets waiting copies start. This copy must no longer be registered, and still hold its port. */
   async close(): Promise<void> {
-    if (this.#stop === "announced") await rm(this.#path(`stopping-${this.#port}`), { force: true });
+    if (this.#isStopping) await rm(this.#path(`stopping-${this.#port}`), { force: true });
+  }
+
+  /** The error of a start whose saved data does not load. */
+  loadError(cause: unknown): Error {
+    const message = `Cannot start as the data of the last stop does not load (${
+      wordOf(cause)
+    }): correct that, or move ${this.#path("backup")} away to start without it`;
+    return cause instanceof ClusterError
+      ? new ClusterError(cause.reason, message, { cause })
+      : new Error(message, { cause });
   }
 
   async #restore(
@@ -216,11 +260,7 @@ export class SavedData implements BackupFile {
       // No copy has served yet, so that is the data of a load which ended just before its copy did.
       if (!isResumed || reason !== "notEmpty") {
         await rename(path, backup);
-        if (signal?.aborted || cause instanceof StoppedError) throw cause;
-        const message = `Cannot start as the data of the last stop does not load (${
-          wordOf(cause)
-        }): correct that, or move ${backup} away to start without it`;
-        throw reason ? new ClusterError(reason, message, { cause }) : new Error(message, { cause });
+        throw signal?.aborted || cause instanceof StoppedError ? cause : this.loadError(cause);
       }
     }
     await rename(path, this.#path("loaded"));
@@ -232,9 +272,9 @@ export class SavedData implements BackupFile {
 
   #files(): readonly SavedFile[] {
     return namesIn(this.#directory).flatMap((name) => {
-      const [, id, kind = "", port] = /^(\w+)\.([a-z]+)(?:-(\d+))?$/.exec(name) ?? [];
+      const [, id, kind = "", owner = ""] = /^(\w+)\.([a-z]+)(?:-(.+))?$/.exec(name) ?? [];
       const path = join(this.#directory, name);
-      return id === this.#copies.programId ? { path, kind, port: Number(port) } : [];
+      return id === this.#copies.programId ? { path, kind, owner, port: Number(owner) } : [];
     });
   }
 
@@ -246,7 +286,9 @@ export class SavedData implements BackupFile {
 interface SavedFile {
   readonly path: string;
   readonly kind: string;
-  /** `NaN` if the file has no owner. */
+  /** A port or a process id; empty if the file has none. */
+  readonly owner: string;
+  /** The owner as a number, which is no running copy's port unless it names one. */
   readonly port: number;
 }
 

@@ -2,6 +2,7 @@
 import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import {
   appendFileSync,
+  chmodSync,
   readdirSync,
   readFileSync,
   renameSync,
@@ -16,6 +17,7 @@ import { eventually, formed, Machine, mainFile, serversOf } from "./_harness.ts"
 
 const ALL = needs("posix", "net", "run", "read", "write", "env", "sys");
 const SLOW = { timeout: 120_000 };
+const ON_DENO = { ...SLOW, skip: !("Deno" in globalThis) };
 
 const count = async ({ url }) => Number(await (await fetch(`${url}/count`)).text());
 const stop = (signal, ...servers) =>
@@ -37,6 +39,14 @@ class Laptop extends Machine {
   file(ending) {
     const [id] = readdirSync(this.directory).find((name) => name[0] !== ".").split(".");
     return `${this.directory}/${id}.${ending}`;
+  }
+
+  /** Starts copies, each of which then has a counter of 1. */
+  async form(length, env) {
+    const servers = await Promise.all(Array.from({ length }, () => this.start(env)));
+    await formed(...servers);
+    assertEquals(await count(servers[0]), 1);
+    return servers;
   }
 
   /** Leaves a backup in which the counter is 1. */
@@ -72,7 +82,51 @@ describe("the data of unconfigured copies", ALL, () => {
       assertEquals(await count(second), 2);
       assertEquals(laptop.endings, ["gitignore", "loaded"]);
     });
+
+    it(`survives an uncaught error right after its load${where}`, SLOW, async () => {
+      await using laptop = new Laptop();
+      await laptop.save(env);
+      assertEquals((await laptop.spawn({ ...env, ERROR: "thrown" }).ended).code, 1);
+      assertEquals(await count(await laptop.start(env)), 2);
+    });
+
+    it(`is not saved by an error that the program handles${where}`, ON_DENO, async () => {
+      await using laptop = new Laptop();
+      await laptop.save(env);
+      const server = await laptop.start({ ...env, ERROR: "handled" });
+      assertEquals(await count(server), 2);
+      assertEquals(laptop.endings, ["gitignore", "loaded"]);
+      await stop("SIGTERM", server);
+      assertEquals(await count(await laptop.start(env)), 3);
+    });
   }
+
+  it("survives three that call process.exit() at once", SLOW, async () => {
+    await using laptop = new Laptop();
+    const before = await laptop.form(3, { DRAIN: "exit" });
+    await stop("SIGTERM", ...before);
+    assertEquals(await count(await laptop.start()), 2);
+    assertEquals(laptop.endings, ["gitignore", "loaded"]);
+  });
+
+  it("survives a stop of the copy that another's crash has left alone", SLOW, async () => {
+    await using laptop = new Laptop();
+    const [a, b] = await laptop.form(2);
+    await stop("SIGKILL", a);
+    await stop("SIGTERM", b);
+    assertEquals(await count(await laptop.start()), 2);
+  });
+
+  it("is not saved by an exit beside running copies, whose crash is reported", SLOW, async () => {
+    await using laptop = new Laptop();
+    const [a, b, c] = await laptop.form(3, { DRAIN: "exit" });
+    await stop("SIGTERM", a);
+    assertEquals(await count(b), 2);
+    await stop("SIGKILL", b, c);
+    const next = await laptop.start();
+    assertStringIncludes(next.process.out, "the last stop was cut short");
+    assertEquals(await count(next), 1);
+  });
 
   it("survives a stop of three at once, with the last request's write", SLOW, async () => {
     await using laptop = new Laptop();
@@ -140,6 +194,15 @@ describe("the data of unconfigured copies", ALL, () => {
     assertEquals(code, 1);
     assertStringIncludes(err, `move ${laptop.file("backup")} away`);
     assertEquals(readFileSync(laptop.file("backup")).length, whole.length - 1);
+  });
+
+  it("fails the start if its directory is unusable, and stays", SLOW, async () => {
+    await using laptop = new Laptop();
+    await laptop.save();
+    chmodSync(laptop.directory, 0o777);
+    const { code, err } = await laptop.spawn().ended;
+    assertEquals([code, laptop.endings], [1, ["backup", "gitignore"]]);
+    assertStringIncludes(err, `move ${laptop.file("backup")} away`);
   });
 
   it("is loaded by another copy if its loader has died", SLOW, async () => {

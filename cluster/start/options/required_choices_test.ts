@@ -103,7 +103,12 @@ describe("CK_DIR", NEEDS, () => {
     for (const value of ['"/data"', "'/data'", "/data\r", '"/data"\r']) {
       assertMatch(refusal(value), /write CK_DIR=\/data, in a file with LF line endings$/);
     }
-    assertMatch(refusal("false\r"), /write CK_DIR=false,/);
+    for (const value of [" /data", "/data ", "/data\n"]) {
+      assertMatch(refusal(value), /write CK_DIR=\/data,/);
+    }
+    for (const value of ["false\r", "false ", "False"]) {
+      assertMatch(refusal(value), /write CK_DIR=false,/);
+    }
     withVariables({ CK_DIR: "/home/o'neill/kids'" }, raft);
     withVariables({ CK_DIR: '"/data"' }, () => raft({ dir: "/data" }));
   });

@@ -7,12 +7,17 @@ type ExitListener = (isCertain: boolean) => void;
 const ERROR_EVENTS = ["error", "unhandledrejection"];
 const REORDER_INTERVAL_MS = 250;
 
-const listeners = new Set<ExitListener>();
+/** Each with its callback for an exit that did not happen. */
+const listeners = new Map<ExitListener, () => void>();
 let unlisten: (() => void) | undefined;
 
-/** Calls back when the process exits, or ends by an uncaught error. Returns a function that unregisters. */
-export function onProcessExit(listener: ExitListener): () => void {
-  listeners.add(listener);
+/**
+ * Calls back when the process exits, or ends by an uncaught error. Returns a function that unregisters.
+ *
+ * @param onSurvival Called if the process goes on after an exit that was not certain.
+ */
+export function onProcessExit(listener: ExitListener, onSurvival: () => void): () => void {
+  listeners.set(listener, onSurvival);
   unlisten ??= listen();
   return () => {
     if (!listeners.delete(listener) || listeners.size > 0) return;
@@ -27,12 +32,17 @@ export function notifyExit(): void {
 }
 
 function notify(isCertain: boolean): void {
-  for (const listener of [...listeners]) {
-    try {
-      listener(isCertain);
-    } catch {
-      // It must not replace the program's own error or exit code.
-    }
+  for (const [listener, onSurvival] of [...listeners]) {
+    callQuietly(() => listener(isCertain));
+    if (!isCertain) timers.setTimeout(() => callQuietly(onSurvival), 0);
+  }
+}
+
+function callQuietly(callback: () => void): void {
+  try {
+    callback();
+  } catch {
+    // It must not replace the program's own error or exit code.
   }
 }
 
@@ -53,10 +63,12 @@ function listen(): () => void {
     }
   };
   // Only the last listener sees whether the program has handled an error.
-  const reorder = timers.setInterval(() => {
+  const moveLast = () => {
     remove();
     for (const type of ERROR_EVENTS) addEventListener(type, onEvent);
-  }, REORDER_INTERVAL_MS).unref();
+  };
+  const reorder = timers.setInterval(moveLast, REORDER_INTERVAL_MS).unref();
+  moveLast();
   addEventListener("unload", notifyExit);
   return () => {
     timers.clearInterval(reorder);

@@ -327,7 +327,8 @@ export class ThreadLifecycle implements MemberLifecycle {
       awaitPartitionTable(runtime).then(() => this.early.release(), () => {}).catch(runtime.fail);
     }
     if (this.simulatedHost === undefined) {
-      this.#undo.push(onProcessExit((isCertain) => this.#exit(runtime, isCertain)));
+      const onExit = (isCertain: boolean) => this.#exit(runtime, isCertain);
+      this.#undo.push(onProcessExit(onExit, () => this.#control.revokeExit()));
     }
   }
 

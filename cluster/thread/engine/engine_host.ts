@@ -139,7 +139,7 @@ export class EngineHost implements Control {
 
   announceExit(isCertain: boolean): void {
     const { counters } = this.#options.shared;
-    if (isCertain && this.#runtime.backupFile !== undefined) {
+    if (this.#runtime.backupFile !== undefined) {
       Atomics.store(counters, COUNTER.exited, 2);
       saveAtOnce(this.#runtime);
     }
@@ -147,6 +147,10 @@ export class EngineHost implements Control {
     announceExit(this.#runtime);
     Atomics.store(counters, COUNTER.exited, 1);
     Atomics.notify(counters, COUNTER.exited);
+  }
+
+  revokeExit(): void {
+    this.#runtime.backupFile?.revokeExit();
   }
 
   propose(

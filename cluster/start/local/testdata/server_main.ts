@@ -6,7 +6,7 @@ import { Cluster, gossip } from "../../../mod.ts";
 import { exclusive, objects } from "../../../services/objects/mod.ts";
 import { testTls } from "../../../http/_harness.ts";
 
-const { DRAIN, GOSSIP, THREAD, TLS, WORKERS } = process.env;
+const { DRAIN, ERROR, GOSSIP, THREAD, TLS, WORKERS } = process.env;
 const say = (line: object) => console.log(JSON.stringify(line));
 
 if (WORKERS && workers.isPrimary) {
@@ -22,6 +22,12 @@ if (WORKERS && workers.isPrimary) {
     ...(THREAD && { thread: true }),
     ...(TLS && { tls: testTls() }),
   });
+  if (ERROR === "thrown") throw new Error("a mistake in the program");
+  if (ERROR === "handled") {
+    // On Deno, the member sees the error before this listener does.
+    addEventListener("unhandledrejection", (event) => event.preventDefault());
+    void Promise.reject(new Error("a handled mistake"));
+  }
   const echoes = GOSSIP ? undefined : objects(cluster, "echo", () => ({ echo: (n: number) => n }));
   const count = async () => {
     const { value } = await cluster.store<number>("visits").increment("all");
