@@ -91,6 +91,11 @@ describe("up", needs("posix", "net", "run", "read", "write", "env", "sys"), () =
     try {
       const visits = [await visit(3), await visit(1), await visit(1, "false"), await visit(3)];
       assertEquals(visits, ["a 1", "a 1", "a 1", "a 2"]);
+
+      const place = { cwd: ".", env: { CK_DIR: "", CK_CLUSTER_NAME: "other" } };
+      const args = ["up", "--port=0", `--dir=${folder}`, "--members=1"];
+      await using renamed = startCommand(args, place);
+      await renamed.writes("err", `move its data in ${folder}/data-1 away`);
     } finally {
       rmSync(folder, { recursive: true });
     }

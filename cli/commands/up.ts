@@ -7,6 +7,7 @@ import { once } from "node:events";
 import { existsSync } from "node:fs";
 import { type AddressInfo, createServer } from "node:net";
 import { resolve } from "node:path";
+import { existsSync } from "node:fs";
 import process from "node:process";
 import { counted } from "../../dashboard/core/words.ts";
 import type { Status } from "../../dashboard/status.ts";
@@ -44,7 +45,9 @@ export async function up(invocation: Invocation): Promise<Outcome> {
   const { ports } = reserved;
   const { secret, at: secretAt } = prepareFolder(invocation);
   const addrs = ports.map((port) => `127.0.0.1:${port}`);
-  const members = new Members(addrs, secret, program, dataDirOf(invocation, count));
+  const dataDir = dataDirOf(invocation, count);
+  const earlierData = dataDir !== false && existsSync(dataDir) ? dataDir : undefined;
+  const members = new Members(addrs, secret, program, dataDir);
   const remote = new Remote(invocation, addrs);
   const stop = () => remote.close();
   const stopped = once(remote.signal, "abort");
@@ -52,7 +55,7 @@ export async function up(invocation: Invocation): Promise<Outcome> {
   for (const signal of SIGNALS) process.on(signal, stop);
   try {
     const running = members.start();
-    await formed(remote, members, { count, isEven: program === undefined });
+    await formed(remote, members, { count, isEven: program === undefined, earlierData });
     announce(running, secretAt, invocation.has("json"));
     members.onEnd = (name) => void restartOnEnter(members, name, remote.signal);
     await Promise.race([stopped, members.allEnded]);
@@ -119,7 +122,11 @@ async function restartOnEnter(members: Members, name: string, signal: AbortSigna
 async function formed(
   remote: Remote,
   members: Members,
-  { count, isEven }: { readonly count: number; readonly isEven: boolean },
+  { count, isEven, earlierData }: {
+    readonly count: number;
+    readonly isEven: boolean;
+    readonly earlierData: string | undefined;
+  },
 ): Promise<void> {
   const isFormed = ({ health, members, partitions }: Status) =>
     health.status === "healthy" && members.length === count &&
@@ -129,7 +136,10 @@ async function formed(
   if (typeof found !== "string" && isFormed(found)) return;
   await settled();
   const why = typeof found === "string" ? `${found} has ended` : found.health.reasons.join("; ");
-  throw new Failure("failed", `the members formed no cluster: ${why}`);
+  const remedy = earlierData === undefined
+    ? ""
+    : `. If their settings have changed since the last run, move its data in ${earlierData} away`;
+  throw new Failure("failed", `the members formed no cluster: ${why}${remedy}`);
 }
 
 function announce(members: readonly Running[], secretAt: string, isJson: boolean): void {

@@ -66,7 +66,7 @@ export class Host {
     }
     this.#hasWarned = true;
     logger.warn(
-      `the data of objects is lost when all members stop: give each a directory, as in ${coordination.name}({ dir })`,
+      `the data of objects is only in memory: to keep it through a crash of all members, give each a directory, as in ${coordination.name}({ dir })`,
       { kind: kind.name },
     );
   }

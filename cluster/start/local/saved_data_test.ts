@@ -3,6 +3,7 @@ import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/as
 import {
   appendFileSync,
   chmodSync,
+  existsSync,
   readdirSync,
   readFileSync,
   renameSync,
@@ -227,6 +228,22 @@ describe("the data of unconfigured copies", ALL, () => {
     const before = readFileSync(laptop.file("backup"));
     for (const env of [{ CK_DIR: "false" }, { NODE_ENV: "test" }]) await laptop.save(env);
     assert(before.equals(readFileSync(laptop.file("backup"))));
+  });
+
+  it("is not saved under deno test, whatever the file's name", ON_DENO, async () => {
+    await using laptop = new Laptop();
+    const entry = `${laptop.tmp}/counter.mts`;
+    const mod = JSON.stringify(new URL("../../mod.ts", import.meta.url));
+    writeFileSync(
+      entry,
+      `import { Cluster } from ${mod};
+      await using cluster = await Cluster.join();
+      await cluster.store("visits").increment("all");`,
+    );
+    const place = { cwd: ".", env: { ...laptop.env, TMPDIR: laptop.tmp } };
+    const flags = ["test", "-A", "--no-check", "--config=deno.json"];
+    await using runner = startCommand([], place, [process.execPath, ...flags, entry]);
+    assertEquals([(await runner.ended).code, existsSync(laptop.directory)], [0, false]);
   });
 
   it("is announced as unsaved if there is no place for it", SLOW, async () => {

@@ -33,7 +33,7 @@ describe("objects on members with ports", needs("net", "read", "write", "env", "
       const lines: string[] = [];
       await using cluster = await Cluster.join({ listen: "127.0.0.1:0", logger: loggerTo(lines) });
       const k = declare(cluster).get("k");
-      assertMatch(lines.join("\n"), /lost when all members stop.*raft\(\{ dir \}\)/);
+      assertMatch(lines.join("\n"), /only in memory.*raft\(\{ dir \}\)/);
       assertEquals([await k.add(), await k.add()], [1, 2]);
 
       let hasRun = false;
