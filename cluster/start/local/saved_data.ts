@@ -13,7 +13,6 @@
  */
 import {
   closeSync,
-  constants,
   fsyncSync,
   openSync,
   readdirSync,
@@ -22,7 +21,7 @@ import {
   statSync,
   writeFileSync,
 } from "node:fs";
-import { access, open, rename, rm, writeFile } from "node:fs/promises";
+import { open, rename, rm, writeFile } from "node:fs/promises";
 import { homedir } from "node:os";
 import { isAbsolute, join } from "node:path";
 import { systemClock } from "../../../kit/clock.ts";
@@ -116,9 +115,10 @@ export class SavedData implements BackupFile {
    */
   async prepare(signal: AbortSignal | undefined): Promise<void> {
     await ensurePrivate(this.#directory, "XDG_STATE_HOME");
-    await access(this.#directory, constants.W_OK);
     // A home can be a repository. A full disk must not prevent the load.
-    await writeFile(join(this.#directory, ".gitignore"), "*\n").catch(() => {});
+    await writeFile(join(this.#directory, ".gitignore"), "*\n").catch((error) => {
+      if (!["ENOSPC", "EDQUOT"].includes(errorCode(error) ?? "")) throw error;
+    });
     for (;; await pause(systemClock(), POLL_MS)) {
       signal?.throwIfAborted();
       const marks = this.#files().filter(({ kind }) => /^(stopping|saving|exited)$/.test(kind));
