@@ -7,7 +7,6 @@ import { once } from "node:events";
 import { existsSync } from "node:fs";
 import { type AddressInfo, createServer } from "node:net";
 import { resolve } from "node:path";
-import { existsSync } from "node:fs";
 import process from "node:process";
 import { counted } from "../../dashboard/core/words.ts";
 import type { Status } from "../../dashboard/status.ts";

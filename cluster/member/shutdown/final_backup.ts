@@ -108,7 +108,12 @@ async function settle(
       if (isLate && !statuses.includes("saving")) throw new Error("the controller did not save it");
     } else if (isLate || statuses.every((status) => status === "stopped" || status === "gone")) {
       report("saving");
-      await save(runtime, file, signal).finally(() => report("stopped"));
+      // After the others have crashed, a partition may serve no read until they are evicted.
+      const isSurvivor = runtime.state.members.length > 1 &&
+        statuses.every((status) => status === "gone");
+      const chunks = (isSurvivor && runtime.backups.localChunks()) ||
+        runtime.backups.chunks({ signal });
+      await save(runtime, file, chunks, signal).finally(() => report("stopped"));
     }
   }
 }
@@ -117,6 +122,7 @@ async function settle(
 async function save(
   runtime: MemberRuntime,
   file: BackupFile,
+  chunks: Iterable<Uint8Array> | AsyncIterable<Uint8Array>,
   signal: AbortSignal | undefined,
 ): Promise<void> {
   const { clock, strategy } = runtime;
@@ -124,7 +130,7 @@ async function save(
   const hasJoined = (): boolean => othersOf(runtime).some((addr) => !before.includes(addr));
   const draft = file.begin();
   try {
-    for await (const chunk of runtime.backups.chunks({ signal })) draft.write(chunk);
+    for await (const chunk of chunks) draft.write(chunk);
     const known = runtime.state.members.map(({ addr }) => addr);
     const untilMs = clock.now() + strategy.timing.requestMs;
     const waits = (): boolean => !hasJoined() && !signal?.aborted && clock.now() < untilMs;
