@@ -147,6 +147,27 @@ describe("two clusters of one name", () => {
     }
   });
 
+  it("keep the older member's data, if a newer one discovers it first", async () => {
+    const listed = { a: "a", b: "b" };
+    const machines = new Machines({ seeds: [], minClusterSize: 1 });
+    for (const name of "ab") {
+      const discover = () => Promise.resolve(addrs(listed[name]));
+      machines.start(name, { discovery: { source: "pods", discover } });
+      await machines.advance(8_000);
+      await book(machines, "a");
+    }
+    listed.b = "ab";
+    await machines.advance(10_000);
+    assertEquals(machines.all.map(({ cluster }) => cluster.health.status), [
+      "degraded",
+      "degraded",
+    ]);
+    listed.a = "ab";
+    await machines.advance(15_000);
+    machines.assertOneCluster("ab");
+    assertEquals(await book(machines, "b"), false);
+  });
+
   it("ignore each other if one is a drill with seeds of its own", async () => {
     const machines = await withOnlySeed("abc");
     const drill = machines.start("z", { seeds: addrs("z") });

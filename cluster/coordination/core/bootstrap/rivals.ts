@@ -8,7 +8,7 @@
  */
 import { compareNames } from "../../../../kit/pure/names.ts";
 import type { State } from "../state.ts";
-import { type Hello, lineageOf } from "./hello.ts";
+import { type Hello, isAfter, lineageOf } from "./hello.ts";
 
 /** The part of a hello that the decision depends on. */
 export type Party = Pick<Hello, "addr" | "seeds" | "toSeed" | "disk" | "cluster">;
@@ -36,9 +36,18 @@ export function judgeRival(own: Party, other: Party): "yield" | "report" | undef
  */
 function mayYield(lone: Party, other: Party): boolean {
   const { hasLeader, position: [, , lastIndex] } = other.cluster!;
-  return lone.cluster!.lone !== undefined &&
+  return lone.cluster!.lone !== undefined && !isOriginal(lone, other) &&
     (other.toSeed === true || other.seeds.includes(lone.addr)) &&
     (hasLeader || (!other.disk && lastIndex > 0));
+}
+
+/**
+ * Whether a lone member has data and ran first, so that the other is the second cluster. A position
+ * dates only the latest bootstrap, so a cluster that has re-bootstrapped may be older than it looks.
+ */
+function isOriginal({ cluster: lone }: Party, { cluster: other }: Party): boolean {
+  return lone!.lone === "written" && lone!.position[0] < other!.position[0] &&
+    !isAfter(other!.id, `${lineageOf(other!.id)}.1`);
 }
 
 /** Of two lone members that are each other's seeds, the one with data stays, or else the older. */

@@ -11,9 +11,10 @@ const party = (addr, seeds, cluster = {}, more = {}) => ({
 const lone = (addr, seeds, kind = "empty", base = 10) =>
   party(addr, seeds, { lone: kind, position: [base, 1, 1] });
 const LEADERLESS = { hasLeader: false };
+const YOUNGER = { position: [20, 1, 1] };
 
 describe("two clusters that meet", () => {
-  const seed = lone("a", "a");
+  const seed = lone("a", "a"), first = lone("a", "a", "written");
   for (
     const [what, own, other, verdicts] of [
       ["a lone seed yields", seed, party("b", "a"), ["yield", "report"]],
@@ -31,6 +32,16 @@ describe("two clusters that meet", () => {
       ["data outranks age", lone("a", "ab"), lone("b", "ab", "written", 20), ["yield", "report"]],
       ["the younger yields", lone("a", "ab", "empty", 20), lone("b", "ab"), ["yield", "report"]],
       ["ids break a tie", lone("b", "ab"), lone("a", "ab"), ["yield", "report"]],
+      ["data that was there first stays", first, party("b", "a", YOUNGER), ["report", "report"]],
+      [
+        "unless the other only looks younger",
+        first,
+        party("b", "a", { ...YOUNGER, id: "b.2-91" }),
+        [
+          "yield",
+          "report",
+        ],
+      ],
       ["generations are no rivals", seed, party("b", "a", { id: "a.2-91c0" }), []],
       ["nor is a new process", seed, { addr: "b", seeds: ["a"], disk: false }, []],
     ]
