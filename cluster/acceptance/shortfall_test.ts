@@ -2,7 +2,7 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { describe, it } from "node:test";
 import { ClusterError } from "../coordination/errors.ts";
-import { assertSays, Machines, namesOf } from "./_harness.ts";
+import { addrOf, assertSays, Machines, namesOf } from "./_harness.ts";
 
 const EVICT = { evictAfterMs: 10_000 };
 const AFTER_EVICTION_MS = 40_000;
@@ -130,6 +130,33 @@ describe("the failure tolerance", () => {
       assertHealth(await Machines.with(names, options), "healthy", tolerance);
     });
   }
+
+  it("does not count a voter whose link to another is broken", async () => {
+    const machines = await Machines.with("abc");
+    const { cluster } = machines.of("a"), link = [..."bc"].map(addrOf);
+    machines.network.reaches = (from, to) =>
+      from === to || ![from, to].every((one) => link.includes(one));
+    machines.network.changed();
+    await machines.time.during(
+      Promise.all([..."klmnopqrstuvwxyz"].map((key) => cluster.store("s").set(key, 1))),
+    );
+    await machines.advance(15_000);
+    assertEquals([cluster.health.status, cluster.health.failureTolerance], ["degraded", 0]);
+  });
+
+  it("rises only once the new voters can elect a controller without the first", async () => {
+    const machines = new Machines({ disk: true });
+    machines.network.latencyMs = () => 10;
+    for (const name of "abc") machines.start(name);
+    await machines.within(
+      5_000,
+      () => machines.all.some(({ cluster }) => cluster.health.failureTolerance > 0),
+      1,
+    );
+    machines.kill("a");
+    await machines.advance(10_000);
+    machines.assertOneCluster("bc");
+  });
 });
 
 describe("a member that returns after an outage of the majority", () => {

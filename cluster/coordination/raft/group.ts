@@ -236,10 +236,11 @@ export class RaftGroup {
   }
 
   get voterView(): VoterView {
-    const { role, config: { voters, votersOutgoing } } = this.node.status;
+    const { role, config: { voters, votersOutgoing }, configIndex, commitIndex } = this.node.status;
     return {
       voters: voters.map(memberOfRaftId),
       isJoint: votersOutgoing.length > 0,
+      isChanging: votersOutgoing.length > 0 || configIndex > commitIndex,
       isLeader: role === "leader",
     };
   }

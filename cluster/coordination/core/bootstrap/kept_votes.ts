@@ -10,6 +10,8 @@ import { type MemberId, memberOf, type MemberRecord, type State } from "../state
 export interface VoterView {
   readonly voters: readonly MemberId[];
   readonly isJoint: boolean;
+  /** Whether earlier voters may still be needed for a majority. */
+  readonly isChanging: boolean;
   readonly isLeader: boolean;
 }
 
@@ -21,7 +23,7 @@ export interface VoteOutlook {
   readonly isNeeded: boolean;
   /** Whether voters have closed, and too few are live to commit anything. */
   readonly hasClosedMajority: boolean;
-  /** The voters beyond a majority that are live and can store entries; negative if they are too few. */
+  /** The voters beyond a majority that are live, can store entries and reach their peers; 0 or less if there are none. */
   readonly spareVoters: number;
 }
 
@@ -42,7 +44,7 @@ export function mayKeepVotes(voters: readonly { readonly gone: boolean }[]): boo
 export function voteOutlook(
   state: State,
   member: MemberId,
-  { voters, isJoint, isLeader }: VoterView,
+  { voters, isJoint, isChanging, isLeader }: VoterView,
 ): VoteOutlook {
   const records = voters.map((id) => memberOf(state, id));
   const isMajority = (some: readonly unknown[]): boolean => 2 * some.length > voters.length;
@@ -54,9 +56,11 @@ export function voteOutlook(
   const keepsVote = memberOf(state, member)?.keepsVote === true &&
     stayingVoters.length === staying.length &&
     mayKeepVotes(records.map((record) => ({ gone: record === undefined })));
-  const working = records.filter((record) => record?.session && record.disk !== "fails");
+  const working = records.filter((record) =>
+    record?.session && record.disk !== "fails" && record.quarantine?.cause !== "link"
+  );
   return {
-    spareVoters: working.length - Math.floor(voters.length / 2) - 1,
+    spareVoters: isChanging ? 0 : working.length - Math.floor(voters.length / 2) - 1,
     awaitsHandoff: hasVote && (!keepsVote || isJoint || isLeader),
     isNeeded: hasVote && !isMajority(stayingVoters),
     hasClosedMajority: records.some(hasClosed) &&
