@@ -96,6 +96,19 @@ describe("a new cluster", () => {
     }
   });
 
+  it("does not wait for a member that has left or was removed, whose host is silent", async () => {
+    for (const hasLeft of [true, false]) {
+      const machines = await Machines.with("ab");
+      const { cluster } = machines.of("a");
+      if (hasLeft) await machines.time.during(machines.of("b").cluster.leave());
+      machines.split("b");
+      await machines.advance(6_000);
+      if (!hasLeft) await machines.time.during(cluster.remove("b"));
+      await machines.time.during(writeSetting(cluster));
+      assert(machines.time.nowMs < 15_000);
+    }
+  });
+
   it("still waits after the first member has restarted with its directory", async () => {
     const { machines } = await withPausedPeers("ab", { disk: true });
     machines.kill("a");

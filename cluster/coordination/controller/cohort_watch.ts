@@ -5,9 +5,8 @@
  */
 import { listed } from "../../../kit/pure/words.ts";
 import { UnreachableError } from "../../../transport/transport.ts";
-import { Cohort, isUnplaced } from "../core/bootstrap/cohort.ts";
+import { Cohort, isUnplaced, type Starter } from "../core/bootstrap/cohort.ts";
 import { BOOTSTRAP_TIMES } from "../core/bootstrap/contract.ts";
-import type { Hello } from "../core/bootstrap/hello.ts";
 import type { State } from "../core/state.ts";
 import { WAIT_ENDED, WARN_AFTER_MS } from "../seeds/start_waits.ts";
 import type { StrategyOptions } from "../strategy.ts";
@@ -19,6 +18,8 @@ export interface CohortWatchOptions
   extends Pick<StrategyOptions, "clock" | "logger" | "evictAfterMs"> {
   readonly state: () => State;
   readonly queryReplicas: QueryReplicas;
+  /** How many members start together, where the bootstrap has not waited for them. */
+  readonly expected?: number | undefined;
 }
 
 /** Probes and reports the members that a new cluster waits for. */
@@ -26,6 +27,7 @@ export class CohortWatch {
   readonly #options: CohortWatchOptions;
   readonly #cohort: Cohort;
   #awaited: readonly string[] = [];
+  #isShort = false;
   #nextProbeMs = -Infinity;
   #sinceMs = Infinity;
   #hasWarned = false;
@@ -37,25 +39,28 @@ export class CohortWatch {
 
   /** Cause and remedy while no partition is assigned. Afterwards, health names an absent member. */
   get waiting(): readonly string[] {
-    if (this.#awaited.length === 0 || !isUnplaced(this.#options.state())) return [];
-    const addrs = listed(this.#awaited, " or ");
+    const isKnown = this.#awaited.length > 0;
+    if (!(isKnown || this.#isShort) || !isUnplaced(this.#options.state())) return [];
+    const [who, remedy] = isKnown
+      ? [listed(this.#awaited, " or "), "check that member's log and the network, or stop it"]
+      : ["more members", "start them, or lower minClusterSize"];
     return [
-      `waits up to evictAfterMs for ${addrs} to join, so that the first writes have minReplicas ` +
-      "replicas: check that member's log and the network, or stop it",
+      `waits up to evictAfterMs for ${who} to join, so that the first writes have minReplicas replicas: ${remedy}`,
     ];
   }
 
-  observe(hello: Hello): void {
-    this.#cohort.observe(hello, this.#options.state(), this.#options.clock.now());
+  observe(starter: Starter): void {
+    this.#cohort.observe(starter, this.#options.state(), this.#options.clock.now());
   }
 
   /** Whether enough members have joined. The controller must repeat the call, which continues the probes. */
   isComplete(): boolean {
-    const { clock, state } = this.#options;
+    const { clock, state, expected = 1 } = this.#options;
     const nowMs = clock.now();
     this.#awaited = this.#cohort.awaited(state(), nowMs);
+    this.#isShort = this.#cohort.isBelow(expected, state(), nowMs);
     this.#report(nowMs);
-    if (this.#awaited.length === 0) return true;
+    if (this.#awaited.length === 0) return !this.#isShort;
     if (nowMs >= this.#nextProbeMs) {
       this.#nextProbeMs = nowMs + BOOTSTRAP_TIMES.roundMs;
       for (const addr of this.#awaited) this.#probe(addr);

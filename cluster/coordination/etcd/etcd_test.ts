@@ -102,6 +102,18 @@ describe("a cluster on a real etcd", needsEtcd(), () => {
     }
   });
 
+  it("assigns no partition to the first of the members that start together alone", async (members) => {
+    const first = await Promise.race([..."abc"].map((name) => members.join(name)));
+    assert(first.partitions.every(({ replicas }) => replicas.length >= 2));
+  });
+
+  it("waits for a second member if minClusterSize announces it", async (members) => {
+    const joining = members.join("a", { minClusterSize: 3 });
+    await members.logged(/waits up to evictAfterMs/);
+    members.join("b");
+    assert((await joining).partitions.every(({ replicas }) => replicas.length === 2));
+  });
+
   test("members and a client show their certificate, and a member without one stays out", async () => {
     const path = (name: string) =>
       fileURLToPath(new URL(`../../../tests/testdata/tls/${name}.pem`, import.meta.url));

@@ -42,11 +42,14 @@ describe("docs/operating/etcd.md", needsEtcd(), () => {
     const [finding, freeing] = [...manual.matchAll(/```sh\n([^]*?)```/g)].map(([, text]) => text!);
     const [keys, beat, state] = finding!.replace(/#.*/g, "").split("\n");
 
-    assertMatch(await run(keys!), /shop\/controller\s+\/clusterkit\/shop\/state/);
+    assertMatch(
+      await run(keys!),
+      /shop\/controller\s+\/clusterkit\/shop\/starting\s+\/clusterkit\/shop\/state/,
+    );
     assertMatch(await run(`${beat} | head -n 3`), /"beat":\d+/);
     assertMatch(await run(state!), /"name":"a"/);
     assertMatch(await run(freeing!), /compacted revision \d+\s+Finished defragmenting/);
     await member.close();
-    assertEquals(await run(/`(etcdctl del .*?)`/.exec(manual)![1]!), "2\n");
+    assertEquals(await run(/`(etcdctl del .*?)`/.exec(manual)![1]!), "3\n");
   });
 });

@@ -20,6 +20,8 @@ export interface Keys {
   readonly settings: string;
   /** A newcomer's report that it cannot reach the controller. */
   readonly unreached: string;
+  /** The members that started before the first partition was assigned. */
+  readonly starting: string;
 }
 
 /** Escapes the name, so that a slash cannot reach another cluster's keys. */
@@ -31,6 +33,7 @@ export function keysOf(prefix: string, clusterName: string): Keys {
     state: `${own}state`,
     settings: `${own}settings/`,
     unreached: `${own}unreached`,
+    starting: `${own}starting`,
   };
 }
 

@@ -5,6 +5,7 @@
  */
 import { runStep } from "../../../kit/faults.ts";
 import type { KeyValueError, Mirror } from "./key_value.ts";
+import { isUnplaced } from "../core/bootstrap/cohort.ts";
 import { memberNamed, memberOf, type State } from "../core/state.ts";
 import type { ClusterError } from "../errors.ts";
 import { type Holder, holderOf } from "./controller_key.ts";
@@ -13,6 +14,7 @@ import { Succession } from "./core/succession.ts";
 import { DocumentReader, textOf } from "./document.ts";
 import { EntryChecks } from "./entry_checks.ts";
 import type { LocalState } from "./local_state.ts";
+import { announceStart } from "./starting_members.ts";
 import type { ExternalStrategyOptions } from "./strategy_options.ts";
 import { isUnreachableForMajority, newestLost, type SurveyRequest } from "./survey.ts";
 import { Term, type TermOptions } from "./term.ts";
@@ -62,7 +64,8 @@ export class Election {
   #term: Term | undefined;
   /** Whether the service was read since startup, or since this member's last term. */
   #isRead = false;
-  #closed = false;
+  #hasAnnounced = false;
+  readonly #closed = new AbortController();
 
   constructor(options: ElectionOptions) {
     this.#options = options;
@@ -147,13 +150,15 @@ export class Election {
   tick(reachedMs: number): void {
     const { clock, timing, oldPeers, localState: { state, member } } = this.#options;
     const { problem, lastContactMs } = this.#mirror;
-    if (this.#closed || this.#term !== undefined || this.#obstacle?.recoverable === false) return;
+    const isClosed = this.#closed.signal.aborted;
+    if (isClosed || this.#term !== undefined || this.#obstacle?.recoverable === false) return;
     if (!this.#isRead && problem === undefined) return;
     const mayTake = this.#checks.checkSecret(
       this.#key,
       this.#stored?.state,
       this.#isMemberIn(state),
     );
+    this.#announce();
     this.#askForHeartbeat();
     const own = memberOf(state, member);
     const controller = this.#holder && memberNamed(state, this.#holder.name);
@@ -176,7 +181,7 @@ export class Election {
   }
 
   async close(): Promise<void> {
-    this.#closed = true;
+    this.#closed.abort();
     this.#mirror.close();
     await this.#term?.resign();
   }
@@ -184,6 +189,17 @@ export class Election {
   #isMemberIn(state: State | undefined): boolean {
     const { hasJoined, member } = this.#options.localState;
     return hasJoined && state !== undefined && memberOf(state, member) !== undefined;
+  }
+
+  /** The other calls to the service report an outage, and the next tick tries again. */
+  #announce(): void {
+    const { addr, weight } = this.#options.profile();
+    if (this.#hasAnnounced || this.problem !== undefined || weight === 0) return;
+    if (!isUnplaced(this.#options.localState.state) || !isUnplaced(this.newestState)) return;
+    this.#hasAnnounced = true;
+    announceStart(this.#options, addr, this.#closed.signal).catch((error: KeyValueError) => {
+      this.#hasAnnounced = error.reason !== "away";
+    });
   }
 
   /** Without it, a join would wait for up to an eighth of the controller's lease. */
@@ -260,7 +276,8 @@ export class Election {
       { holder: id, addrs: this.#othersOf(localState.state), random },
       (addr, request) => survey(addr, request, timing.beatMs),
     );
-    if (!most || this.#closed || this.#term !== undefined || this.holder?.id !== id) return;
+    const isClosed = this.#closed.signal.aborted;
+    if (!most || isClosed || this.#term !== undefined || this.holder?.id !== id) return;
     logger.info(`most members do not reach the controller ${this.holder.name}`);
     this.#take();
   }

@@ -178,7 +178,9 @@ export class ExternalStrategy extends SessionStrategy implements Strategy {
   }
 
   get waiting(): readonly string[] {
-    return this.#problems().map(({ text }) => text);
+    return this.#problems().map(({ text }) => text).concat(
+      this.#election.term?.cohort.waiting ?? [],
+    );
   }
 
   get problems(): readonly string[] {

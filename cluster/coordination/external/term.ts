@@ -12,9 +12,11 @@ import { Controller, type ControllerOptions } from "../controller/controller.ts"
 import type { ControllerRequest, ControllerResponse } from "../controller/messages.ts";
 import { ControllerKey } from "./controller_key.ts";
 import { type Document, firstDocument } from "./core/history.ts";
+import { isUnplaced } from "../core/bootstrap/cohort.ts";
 import { lineageOf } from "../core/bootstrap/hello.ts";
 import { changesOf, shareUnchanged } from "./document.ts";
 import { DocumentWriter, MIN_INTERVAL_MS } from "./document_writer.ts";
+import { startingAddrs } from "./starting_members.ts";
 import type { ExternalStrategyOptions } from "./strategy_options.ts";
 
 /** Bounds the query and the warning about other clusters. */
@@ -38,6 +40,7 @@ export interface TermOptions
 export class Term {
   readonly #options: TermOptions;
   readonly key: ControllerKey;
+  readonly cohort: CohortWatch;
   readonly #writer: DocumentWriter;
   readonly #controller: Controller;
   readonly #begun = Promise.withResolvers<void>();
@@ -63,11 +66,12 @@ export class Term {
     });
     this.#writer = new DocumentWriter({ ...options, key, written: (one) => this.#written(one) });
     const state = () => this.#state;
+    this.cohort = new CohortWatch({ ...options, state, expected: options.minClusterSize });
     this.#controller = new Controller({
       ...options,
       clock: { now: () => key.answeredMs, setTimer: (ms, fire) => clock.setTimer(ms, fire) },
       state,
-      cohort: new CohortWatch({ ...options, state }),
+      cohort: this.cohort,
       log: {
         propose: (command) => this.#writer.propose(command),
         verifyLeader: () => this.#verify(),
@@ -160,6 +164,10 @@ export class Term {
       void this.#reportOrphans(cluster);
       void this.#reportOtherClusters();
     }
+    const starting = isUnplaced(first.state)
+      ? await startingAddrs(this.#options, this.key.signal)
+      : [];
+    for (const addr of starting) if (addr !== this.key.holder.addr) this.cohort.observe({ addr });
     const document = { ...first, state: shareUnchanged(first.state) };
     this.#written(document);
     this.#controller.begin();

@@ -62,6 +62,17 @@ describe("a cohort", () => {
     assertEquals(cohort.awaited(placed, 5_000), ["c"]);
   });
 
+  it("is below an expected size until enough members run, have refused, or can hold minReplicas", () => {
+    const cohort = having();
+    cohort.awaited(ALONE, 0);
+    const isBelow = (expected, state = ALONE, atMs = 0) => cohort.isBelow(expected, state, atMs);
+    assertEquals([isBelow(1), isBelow(2), isBelow(2, ALONE, 60_000)], [false, true, false]);
+    assertEquals(isBelow(3, stateOf([member("a"), member("b")])), false);
+    assertEquals(isBelow(3, stateOf([member("a")], PLACED)), false);
+    cohort.refused("b");
+    assertEquals([isBelow(2), isBelow(3)], [false, true]);
+  });
+
   it("ends after evictAfterMs, and does not exist in an established cluster", () => {
     const cohort = having({ addr: "b" });
     assertEquals([100, 60_099, 60_100].map((atMs) => cohort.awaited(ALONE, atMs).length), [
