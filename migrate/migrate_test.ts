@@ -298,4 +298,21 @@ describe("MigrationService", needs("net", "read", "env", "sys"), () => {
     assertEquals(await statusOf(client.receivePartition(stream(messages(3)), metadata())), "OK");
     assertEquals(await statusOf(other.progress({})), "PermissionDenied");
   });
+
+  it("refuses another machine in the user's own server while all secrets are short", async () => {
+    const statusFrom = async (value: string, acceptedSecrets: string[] = []) => {
+      const { a } = await settled(["a"], { secret, acceptedSecrets });
+      await using server = await served(
+        createServer(migrationHandler(a, { provide: new Tables() })).prependListener(
+          "connection",
+          (socket) => void Object.defineProperty(socket, "remoteAddress", { value }),
+        ),
+      );
+      using client = dial(`http://${server.addr}`);
+      return await statusOf(client.receivePartition(stream(messages(3)), metadata()));
+    };
+    assertEquals(await statusFrom("192.0.2.1"), "PermissionDenied");
+    assertEquals(await statusFrom("192.0.2.1", ["a".repeat(16)]), "OK");
+    assertEquals(await statusFrom("::ffff:127.0.0.1"), "OK");
+  });
 });

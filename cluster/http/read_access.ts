@@ -30,7 +30,8 @@ const NEEDS_TOKEN =
   `this needs the cluster's read-only token, which 'ck-cluster token' prints: give it as the password, or as 'authorization: Bearer …'. ${OPEN_REMEDY}`;
 const NEEDS_LOCAL =
   `this member has no 'secret', so it shows this only to a verified certificate or, without 'tls', to a request for localhost that has no sign of a proxy, such as 'connection: close'. Your own server must pass its second argument on to fetch, which shows the caller's address. ${OPEN_REMEDY}`;
-const NEEDS_LONG_SECRET =
+/** The refusal of a remote caller by a member whose secrets are all short. */
+export const NEEDS_LONG_SECRET: string =
   `this member's secret is too short for callers on other machines: give all members one of at least ${MIN_SECRET_CHARS} characters as 'secret' or CK_SECRET`;
 const CHALLENGE = 'Basic realm="ck-cluster token", charset="UTF-8"';
 
