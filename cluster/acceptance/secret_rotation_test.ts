@@ -105,7 +105,7 @@ describe("secret rotation", () => {
         [{ secret: "s", acceptedSecrets: [`${OLD}\n${NEW}`] }, "without a line break"],
         [{ secret: "s", acceptedSecrets: [undefined] }, "must hold strings"],
         [{ secret: "s", acceptedSecrets: [""] }, "must hold strings"],
-        [{ acceptedSecrets: [OLD] }, "needs a primary secret"],
+        [{ acceptedSecrets: [OLD] }, "needs a primary secret: give it as 'secret' or CK_SECRET"],
       ]
     ) {
       const create = () => new Cluster({ advertiseAddr: ":1", ...options });

@@ -21,7 +21,7 @@ export function secretOptionsOf(
     isOpen: given === false,
     acceptedSecrets: checkAcceptedSecrets(ACTION, acceptedSecrets, secret, {
       ...(options.acceptedSecrets === undefined && { source: "CK_ACCEPTED_SECRETS" }),
-      primarySource: "'secret' or CLUSTER_SECRET",
+      primarySource: "'secret' or CK_SECRET",
     }),
     encryption: checkEncryption(ACTION, secret, encryption),
   };
