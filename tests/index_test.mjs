@@ -280,6 +280,7 @@ import "../cluster/thread/edge_cases_test.ts";
 import "../cluster/thread/read_cache_test.ts";
 import "../cluster/thread/state_patch_test.ts";
 import "../dashboard/core/differences_test.ts";
+import "../dashboard/core/reading_test.ts";
 import "../dashboard/survey_test.ts";
 import "../discovery/dns_peers_test.ts";
 import "../discovery/file_peers_test.ts";

@@ -36,11 +36,14 @@ export function overallHealth(own: Health, members: readonly MemberStatus[]): He
     ),
     ...naming("divergent view", ({ differs }) => differs !== undefined),
   ];
+  // The state counts a silent member until its lease has expired.
+  const silent = members.filter(({ answers, state }) => answers === false && state !== "down");
   return {
     status: own.status === "healthy" && found.length > 0 ? "degraded" : own.status,
     ready: own.ready,
     reasons: [...own.reasons, ...found],
-    ...own.failureTolerance !== undefined && { failureTolerance: own.failureTolerance },
+    ...own.failureTolerance !== undefined &&
+      { failureTolerance: Math.max(0, own.failureTolerance - silent.length) },
   };
 }
 
