@@ -7,6 +7,7 @@ import { Hono } from "hono";
 import { isGranted, memberVariable } from "../kit/environment.ts";
 import { isLoopbackAddr, splitHostPort } from "../kit/pure/ip.ts";
 import { assertKnown } from "../kit/pure/options.ts";
+import { areShort, MIN_SECRET_CHARS } from "../kit/secrets.ts";
 import { KeepAlive } from "../kit/keep_alive.ts";
 import type { DirectStreams } from "../transport/direct/direct_streams.ts";
 import { reachableAt } from "./coordination/environment.ts";
@@ -187,6 +188,7 @@ export async function listenAndJoin(
       "loading modules",
       () => loadModule("cluster/start/network/port", () => import("./start/network/port.ts")),
     );
+    const staysLocal = await joinsWithShortSecret(member, copies);
     port = await startStep(logger, "opening its port", () =>
       openPort({
         member,
@@ -196,6 +198,7 @@ export async function listenAndJoin(
         advertiseAddr,
         seeds,
         isUnconfigured: isCopy,
+        staysLocal,
         keepAlive,
         signal,
       }));
@@ -250,6 +253,21 @@ function isUnconfigured(member: ResolvedOptions): boolean {
 
 function findsPeers({ coordination, discovery }: ResolvedOptions): boolean {
   return discovery !== undefined || backendOf(coordination)!.servers !== undefined;
+}
+
+/** A refusal would lose the data of the running copies, since a reload stops them in any case. */
+async function joinsWithShortSecret(
+  { secret, acceptedSecrets, tls, logger }: ResolvedOptions,
+  copies: LocalCopies | undefined,
+): Promise<boolean> {
+  if (secret === undefined || tls !== undefined || !areShort([secret, ...acceptedSecrets])) {
+    return false;
+  }
+  if (copies === undefined || (await copies.runningPorts()).length === 0) return false;
+  logger.warn(
+    `this copy stays on loopback, and would not start alone, as its secret is short: add one of ${MIN_SECRET_CHARS} characters to CK_ACCEPTED_SECRETS`,
+  );
+  return true;
 }
 
 /** The secret of an unconfigured copy that was given none. Without a private directory it is only in memory. */

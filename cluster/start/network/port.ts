@@ -34,6 +34,8 @@ export interface PortOptions {
   readonly seeds: readonly string[];
   /** Whether the member is a copy without configuration. */
   readonly isUnconfigured: boolean;
+  /** Whether it stays on loopback although it has a secret. */
+  readonly staysLocal: boolean;
   readonly keepAlive: KeepAlive;
   readonly signal: AbortSignal | undefined;
 }
@@ -72,7 +74,7 @@ export async function openPort(options: PortOptions): Promise<Port> {
   }
   const servers = backendOf(coordination)!.servers ?? [];
   const isOpen = [...seeds, advertiseAddr ?? ""].some(isRemote) || discovery !== undefined ||
-    secret !== undefined || servers.length > 0;
+    (secret !== undefined && !options.staysLocal) || servers.length > 0;
   const hostname = host !== "" ? host : await listenHost({
     isOpen,
     advertiseAddr: advertiseAddr || ":1",
