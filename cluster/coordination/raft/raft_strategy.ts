@@ -280,7 +280,9 @@ export class RaftStrategy extends SessionStrategy implements Strategy {
   }
 
   get waiting(): readonly string[] {
-    return [...this.#bootstrapDriver.waiting, ...this.#cohort.waiting];
+    // The driver names the disk only while this member has no session.
+    const disk = this.#identity.group?.disk.problem ?? [];
+    return [...new Set([this.#bootstrapDriver.waiting, this.#cohort.waiting, disk].flat())];
   }
 
   get #migrationWait(): string | undefined {
