@@ -1,7 +1,6 @@
 import { assertSupportedRuntime } from "../../kit/runtime_version.ts";
 import type { HeldLock } from "../coordination/leaderships.ts";
 import { ClusterError } from "../coordination/errors.ts";
-import { generatedSecretHint } from "../../kit/files/private_directory.ts";
 import { assertKnown } from "../../kit/pure/options.ts";
 import { listed } from "../../kit/pure/words.ts";
 import { StoppedError } from "../../kit/stopped_error.ts";
@@ -106,7 +105,14 @@ async function connect(settings: Settings): Promise<ClusterClient> {
     await close();
     throw error;
   }
-  return clientOf(context, close, data);
+  return clientOf(context, close, data, data ? "" : await secretHint(cache));
+}
+
+/** Where unconfigured copies keep their secret. They advertise loopback, and a browser has no files. */
+async function secretHint({ view }: Cache): Promise<string> {
+  const addr = view.members.find(({ live }) => live)?.addr;
+  if (!addr?.startsWith("127.")) return "";
+  return await loadData().then((loaded) => loaded.generatedSecretHint(addr), () => "");
 }
 
 type DataModule = typeof import("./data/open.ts");
@@ -146,6 +152,7 @@ export function clientOf(
   context: ClientContext,
   close: () => Promise<void>,
   data: ClientData | undefined,
+  hint: string = "",
 ): ClusterClient {
   const { cache, source } = context;
   const read = () => {
@@ -154,7 +161,6 @@ export function clientOf(
   };
   const dataFor = (action: string): ClientData => {
     if (data !== undefined) return data;
-    const hint = generatedSecretHint(cache.view.members.find(({ live }) => live)?.addr ?? "");
     throw new TypeError(
       `Cannot ${action} as the client needs the cluster's secret: set 'secret'${hint}`,
     );

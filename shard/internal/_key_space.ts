@@ -57,12 +57,9 @@ export class KeySpace {
     return this.cut(this.family.hash(this.#encoder.encode(text)));
   }
 
-  /** @throws {TypeError} When a user's hash is asynchronous. */
   cut(hash: bigint): bigint {
-    if ((hash as unknown) instanceof Promise) {
-      (hash as unknown as Promise<unknown>).catch(() => {});
-      throw new TypeError("Cannot place keys as 'hash' must return a bigint, not a promise");
-    }
+    // The conversion below refuses a user's asynchronous hash, whose failure must not end the process.
+    (hash as unknown as Partial<Promise<never>>).catch?.(() => {});
     return BigInt.asUintN(this.short ? 32 : 64, hash);
   }
 

@@ -15,6 +15,7 @@ import { type ClientEnvironment, environmentOf } from "./environment.ts";
 import { ClientStores } from "./stores.ts";
 import type { ClientStoreOptions } from "./types.ts";
 
+export { generatedSecretHint } from "../../../kit/files/private_directory.ts";
 export { withVariables } from "./variables.ts";
 export { directFetch } from "../../member/routing/direct_fetch.ts";
 export { viewFetchFor } from "./view_fetch.ts";
