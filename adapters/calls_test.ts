@@ -133,14 +133,18 @@ describe("an adapter's clear", () => {
 });
 
 describe("adapters that share a store", () => {
-  it("must not inherit the eviction of another member's unnamed cache", async () => {
-    const { members: [a, b] } = await clusterOf("ab");
-    await keyvStore(a, { evict: "lru" }).set("page", "1");
-    await b.store("keyv").get("page", { from: "leader" });
-    assertThrows(() => keyvStore(b), TypeError, 'set evict: "none"');
-    keyvStore(b, { evict: "none" });
-    keyvStore(b);
-  });
+  it(
+    "must not inherit the eviction of another member's unnamed cache",
+    memberOnly("a client does not know the policies"),
+    async () => {
+      const { members: [a, b] } = await clusterOf("ab");
+      await keyvStore(a, { evict: "lru" }).set("page", "1");
+      await b.store("keyv").get("page", { from: "leader" });
+      assertThrows(() => keyvStore(b), TypeError, 'set evict: "none"');
+      await keyvStore(b, { evict: "none" }).set("revoked", "1");
+      keyvStore(b);
+    },
+  );
 
   it("must agree on evict, in either order, and the refused one changes no policy", async () => {
     const { members: [a] } = await clusterOf("a");

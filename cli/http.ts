@@ -39,7 +39,7 @@ export async function exchange(url: string, options: ExchangeOptions): Promise<J
   const isDirect = !isSecure && isLoopbackAddr(new URL(url).host);
   const request = (isSecure ? httpsRequest : httpRequest)(url, {
     ...tls,
-    agent: isDirect && new Agent({ proxyEnv: {} }),
+    agent: isDirect && new Agent({ proxyEnv: {} } as object),
     method: body === undefined ? "GET" : "POST",
     headers: {
       accept: "application/json",

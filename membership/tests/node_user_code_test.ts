@@ -9,7 +9,8 @@ import { memoryNetwork } from "../../transport/memory/memory.ts";
 import { Node } from "../node.ts";
 
 const [A, B] = ["10.0.0.1:80", "10.0.0.2:80"];
-const resolver = { resolve4: async () => [], resolve6: async () => [], resolveSrv: async () => [] };
+const none = () => Promise.resolve([]);
+const resolver = { resolve4: none, resolve6: none, resolveSrv: none };
 
 /** Each place, with the options that put the user's code there. `wrap` makes the method misbehave. */
 const PLACES = [

@@ -57,7 +57,7 @@ Cluster.join = async (options = {}) => {
     endpoints: [host.addr],
     discover: false,
     timeoutMs: CALL_TIMEOUT_MS,
-    secret,
+    secret: secret || undefined,
     logger,
   });
   beside.set(member, client);

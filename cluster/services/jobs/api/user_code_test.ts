@@ -3,7 +3,7 @@ import { assert, assertEquals, assertRejects } from "@std/assert";
 import { AsyncLocalStorage } from "node:async_hooks";
 import { describe, it } from "node:test";
 import { isThreaded } from "../../../../tests/support/mode.ts";
-import { engineInternalsOf } from "../../../member/internals.ts";
+import { engineInternalsOf, internalsOf } from "../../../member/internals.ts";
 import type { Held } from "../../../mod.ts";
 import { elapse, Members, SLOW } from "./_harness.ts";
 import { elect, exclusive, once } from "../mod.ts";
@@ -78,12 +78,16 @@ describe("user code in jobs, locks and elect()", () => {
       const [a, b] = members.around("x");
       await members.finish(exclusive(b, "kept", () => {}));
       const { strategy } = engineInternalsOf(a, "test").running("test");
+      // The application's thread has its own view of the lease.
+      const views = [strategy, ...isThreaded() ? [internalsOf(a, "test").running("test")] : []];
       const expire = () =>
-        Object.defineProperty(strategy, "holdsLease", { value: false, configurable: true });
+        views.forEach((view) =>
+          Object.defineProperty(view, "holdsLease", { value: false, configurable: true })
+        );
       await members.finish(
         assertRejects(() => exclusive(a, "blocked", expire), Error, "was lost").then(() =>
           isThreaded() && elapse(a, 0)
-        ).then(() => Reflect.deleteProperty(strategy, "holdsLease")),
+        ).then(() => views.forEach((view) => Reflect.deleteProperty(view, "holdsLease"))),
       );
       const work = assertRejects(() =>
         exclusive(b, "paused", () => elapse(b, 12_000).then(() => "result"))

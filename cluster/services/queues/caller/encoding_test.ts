@@ -39,7 +39,8 @@ describe("the data of a task", () => {
       NaN,
       Promise.resolve(1),
       new ArrayBuffer(1),
-      new Headers(),
+      // On Bun it has a toJSON(), which keeps its content.
+      ..."toJSON" in Headers.prototype ? [] : [new Headers()],
       [undefined],
       () => {},
     ];
