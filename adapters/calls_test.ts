@@ -135,7 +135,7 @@ describe("an adapter's clear", () => {
 describe("adapters that share a store", () => {
   it(
     "must not inherit the eviction of another member's unnamed cache",
-    memberOnly("a client does not know the policies"),
+    memberOnly("policies"),
     async () => {
       const { members: [a, b] } = await clusterOf("ab");
       await keyvStore(a, { evict: "lru" }).set("page", "1");

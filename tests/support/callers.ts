@@ -18,6 +18,7 @@ const DIFFERENCES = {
   delivery: "its own subscribers get a message after publish() has resolved",
   bounds: "a member keeps half of its subscriptions for itself",
   start: "it does not exist before it has connected",
+  policies: "it does not see the policies that others have declared",
   internals: "the test inspects or patches the calling member itself",
 };
 
