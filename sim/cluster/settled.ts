@@ -1,7 +1,10 @@
 import { PARTITIONS, type Process } from "./process.ts";
 
-/** No scenario promises to replace an evicted member. */
-const SHORTFALL = /evicted and not replaced/;
+/** Whether a reason is a true shortfall. No scenario promises to replace an evicted member. */
+export function isTrueShortfall({ members, config }: Process["cluster"], reason: string): boolean {
+  return reason.includes("evicted and not replaced") &&
+    members.filter(({ weight }) => weight > 0).length < (config.replicas as number);
+}
 
 /** Why the cluster has not converged; `undefined` if it has. */
 export function unsettled(
@@ -13,10 +16,8 @@ export function unsettled(
     const { cluster, name, calls } = process;
     if (!process.sim.awake) return `${name} is paused`;
     const { status, ready, reasons } = cluster.health;
-    const isSmall = cluster.members.filter(({ weight }) => weight > 0).length <
-      (cluster.config.replicas as number);
     const isExcused = status === "degraded" && reasons.length > 0 &&
-      reasons.every((reason) => isExpected(reason) || (isSmall && SHORTFALL.test(reason)));
+      reasons.every((reason) => isExpected(reason) || isTrueShortfall(cluster, reason));
     if ((status !== "healthy" && !isExcused) || !ready) {
       return `${name} is ${status}: ${reasons.join("; ")}`;
     }

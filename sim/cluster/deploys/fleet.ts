@@ -1,4 +1,5 @@
 import type { ClusterOptions } from "../../../cluster/options.ts";
+import { isTrueShortfall } from "../settled.ts";
 import type { Prng } from "../../../kit/pure/prng.ts";
 import { repairClocks } from "../clocks.ts";
 import { keyIn, PARTITIONS, type Process, sleep } from "../process.ts";
@@ -95,8 +96,11 @@ export class Fleet implements Workload {
     return this.within(timeoutMs, () => {
       // A long drill lets the clocks drift further apart than health accepts.
       repairClocks(this.running);
-      return this.running.map(({ name, state, cluster: { health } }) =>
-        health.status !== "healthy" || !health.ready
+      const isSound = (cluster: Process["cluster"], { status, reasons } = cluster.health) =>
+        status === "healthy" || (status === "degraded" && reasons.length > 0 &&
+          reasons.every((reason) => isTrueShortfall(cluster, reason)));
+      return this.running.map(({ name, state, cluster, cluster: { health } }) =>
+        !isSound(cluster) || !health.ready
           ? `${name} is ${health.status}: ${health.reasons}`
           : state!.rebalance?.durationMs === undefined
           ? "a rebalance stays open"
