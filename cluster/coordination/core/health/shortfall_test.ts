@@ -92,7 +92,7 @@ describe("a shortfall", () => {
     assertEquals(next.next(log.state), undefined);
   });
 
-  it("is recorded anew after an earlier one, and not at all in a large cluster", () => {
+  it("is recorded again after an earlier one, and not at all in a large cluster", () => {
     const { log, join, settle, crash, evict } = clusterOf({ a: {}, b: {}, c: {}, d: {} });
     crash("d");
     evict("d");
