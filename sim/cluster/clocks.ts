@@ -1,4 +1,13 @@
 import { type Process, runtimeOf } from "./process.ts";
+import type { ClusterWorld } from "./world.ts";
+
+/** Waits until the cluster is healthy. Members can find a wrong clock long after the fault. */
+export async function awaitHealthy(world: ClusterWorld): Promise<void> {
+  do {
+    await world.wait(250);
+    repairClocks(world.living.values());
+  } while (world.unsettled() !== undefined);
+}
 
 /** Applies the remedy that health names, if a member has found a wrong clock. */
 export function repairClocks(processes: Iterable<Process>): void {

@@ -36,6 +36,6 @@ export const REGRESSION_SEEDS: Readonly<Record<string, readonly number[]>> = {
   rollback: [149, 215, 241, 413767, 414633, 929389844, 1018980698],
   store: [9906097, 1000855637],
   threads: [41, 9112098, 382448681],
-  workers: [157392167],
+  workers: [157392167, 32130123],
   zones: [670494545, 929389669],
 };

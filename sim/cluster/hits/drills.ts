@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { repairClocks } from "../clocks.ts";
+import { awaitHealthy } from "../clocks.ts";
 import { partitionOf, PARTITIONS, type Process, runtimeOf } from "../process.ts";
 import { type Hits, LIMIT, type Visitor } from "./workload.ts";
 
@@ -28,10 +28,7 @@ async function stored(hits: Hits, { key }: Visitor): Promise<number> {
 
 async function recover({ world }: Hits): Promise<void> {
   world.startAll();
-  do {
-    await world.wait(250);
-    repairClocks(world.living.values());
-  } while (world.unsettled() !== undefined);
+  await awaitHealthy(world);
 }
 
 async function readsAndResets(hits: Hits): Violation {

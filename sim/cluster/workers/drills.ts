@@ -16,7 +16,7 @@ import {
 import { decodeCommand } from "../../../cluster/services/queues/core/commands.ts";
 import type { SimClient } from "../clients/client.ts";
 import type { Clients } from "../clients/clients.ts";
-import { repairClocks } from "../clocks.ts";
+import { awaitHealthy } from "../clocks.ts";
 import { keyIn, type Process, runtimeOf, TIMES } from "../process.ts";
 import type { ClusterWorld } from "../world.ts";
 
@@ -144,10 +144,7 @@ const DRILLS: Readonly<Record<string, (drill: Drill) => Promise<boolean>>> = {
       world.end(world.living.get(slot.addr)!, "close");
       while (world.living.has(slot.addr)) await drill.wait(100);
       world.start(slot);
-      do {
-        await drill.wait(250);
-        repairClocks(world.living.values());
-      } while (world.unsettled() !== undefined);
+      await awaitHealthy(world);
     }
     await drill.wait(Math.max(0, untilMs - world.time.nowMs));
     return await drill.succeedsOnce();
@@ -184,7 +181,7 @@ async function undoDrains(world: ClusterWorld): Promise<void> {
     if (process.cluster.self.weight === process.weight) continue;
     process.drained = undefined;
     await process.cluster.updateSelf({ weight: process.weight });
-    do await world.wait(250); while (world.unsettled() !== undefined);
+    await awaitHealthy(world);
   }
 }
 
