@@ -3,8 +3,10 @@
  *
  * @module
  */
+import { assertEquals } from "@std/assert";
+import { execSync } from "node:child_process";
 import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { networkInterfaces, tmpdir } from "node:os";
 import process from "node:process";
 import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
@@ -30,6 +32,13 @@ export interface Report {
 /** The path of a program in `testdata/`. */
 export function mainFile(name: string): string {
   return fileURLToPath(new URL(`./testdata/${name}_main.ts`, import.meta.url));
+}
+
+/** Gives an empty network namespace the interface `wlan0`. */
+export function joinWifi(): void {
+  assertEquals(Object.keys(networkInterfaces()).filter((name) => name !== "lo"), []);
+  execSync("ip link add wlan0 up type veth peer name air && ip link set air up");
+  execSync("ip addr add 192.168.1.5/24 dev wlan0");
 }
 
 /** Polls until a function returns a truthy value. @throws {Error} After a minute. */

@@ -52,4 +52,14 @@ describe("a server in namespaces of its own", { skip }, () => {
     await using laptop = contained(machine, "laptop");
     assertMatch((await laptop.endWithin(110_000)).output, /^it works$/m);
   });
+
+  it(
+    "stays on loopback with a short secret beside copies, and refuses it alone",
+    SLOW,
+    async () => {
+      await using machine = new Machine();
+      await using laptop = contained(machine, "short_secret");
+      assertMatch((await laptop.endWithin(110_000)).output, /^it works$/m);
+    },
+  );
 });

@@ -216,24 +216,6 @@ describe("copies of a program", ALL, () => {
     },
   );
 
-  it(
-    "stay on loopback with a short secret beside running ones, and refuse it alone",
-    SLOW,
-    async () => {
-      await using machine = new Machine();
-      const CK_SECRET = "short";
-      assertMatch((await machine.spawn({ CK_SECRET }).ended).err, /16 characters/);
-      const a = await machine.start({ CK_SECRET, CK_ACCEPTED_SECRETS: "sixteen letters!" });
-      const b = await machine.start({ CK_SECRET });
-      assertMatch(b.addr, /^127\./);
-      assertMatch(b.process.out, /stays on loopback/);
-      await formed(a, b);
-      await count(a);
-      await kill(a, "SIGTERM");
-      assertEquals(await count(b), "2");
-    },
-  );
-
   it("are configured by CK_ variables", SLOW, async () => {
     await using machine = new Machine();
     const addr = await freeAddr();

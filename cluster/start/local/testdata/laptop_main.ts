@@ -1,12 +1,9 @@
 // Copies with a secret on a machine whose address changes. It needs a network namespace of its own.
 import { assertEquals } from "@std/assert";
 import { execSync } from "node:child_process";
-import { networkInterfaces } from "node:os";
-import { formed, Machine, type Server } from "../_harness.ts";
+import { formed, joinWifi, Machine, type Server } from "../_harness.ts";
 
-assertEquals(Object.keys(networkInterfaces()).filter((name) => name !== "lo"), []);
-execSync("ip link set lo up && ip link add wlan0 up type veth peer name air && ip link set air up");
-execSync("ip addr add 192.168.1.5/24 dev wlan0");
+joinWifi();
 
 await using machine = new Machine();
 const start = (env: Record<string, string> = {}) =>
