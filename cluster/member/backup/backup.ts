@@ -1,4 +1,6 @@
+import { Buffer } from "node:buffer";
 import { bytesFromBase64 } from "../../../kit/base64.ts";
+import type { State } from "../../coordination/core/state.ts";
 import { ClusterError } from "../../coordination/errors.ts";
 import { restoring } from "../../store/caller/failures.ts";
 import type { StoreContext } from "../../store/caller/member.ts";
@@ -20,33 +22,49 @@ export function backUp(
   return writeBackup(framesOf(context, leaders, options));
 }
 
-/** The bytes of a backup, without any wait. `undefined` unless this member has an in-sync replica of all data. */
-export function backUpLocally(
+/** One partition's share of a backup. */
+export interface BackupPart {
+  /** The largest fencing token in it. */
+  readonly token: number;
+  readonly frames: Uint8Array;
+}
+
+/** Reads a partition without any wait. `undefined` unless this member has an in-sync replica of it. */
+export function localPartOf(
   { state, data }: StoreContext,
   formats: StoredFormats,
-): Generator<Uint8Array> | undefined {
-  const replicas = [...state.partitions.keys()].filter((partition) => data.hasData(partition))
-    .map((partition) => data.replica(partition));
-  if (state.restore !== undefined || replicas.includes(undefined)) return undefined;
-  return (function* () {
-    const { head, add, tail } = envelope();
-    let token = state.version;
-    yield head;
-    for (const frame of stateFrames(state)) yield add(encodeFrame(frame));
-    for (const replica of replicas) {
-      const { entries, log } = replica!;
-      // The log's tail may have a write that a leader has acknowledged.
-      const view = entries.openView(log.after(log.commitIndex, Infinity));
-      for (const page of pagesOf(view, formats)) {
-        token = Math.max(token, page.token);
-        if (page.entries > 0) yield add(bytesFromBase64(page.frame));
-        if (page.isLast) break;
-      }
-      entries.closeView(view);
-    }
-    yield add(encodeFrame({ type: "token", content: token }));
-    yield tail();
-  })();
+  partition: number,
+): (() => BackupPart) | undefined {
+  const replica = state.restore === undefined ? data.replica(partition) : undefined;
+  return replica && (() => {
+    const { entries, log } = replica;
+    // The log's tail may have a write that a leader has acknowledged.
+    const view = entries.openView(log.after(log.commitIndex, Infinity));
+    const pages = [...pagesOf(view, formats)];
+    entries.closeView(view);
+    return {
+      token: pages.reduce((token, page) => Math.max(token, page.token), 0),
+      frames: Buffer.concat(pages.map(({ frame }) => bytesFromBase64(frame))),
+    };
+  });
+}
+
+/** The bytes of a backup, without any wait. `parts` must cover all partitions that have data. */
+export function* backUpParts(
+  state: State,
+  parts: readonly (() => BackupPart)[],
+): Generator<Uint8Array> {
+  const { head, add, tail } = envelope();
+  let token = state.version;
+  yield head;
+  for (const frame of stateFrames(state)) yield add(encodeFrame(frame));
+  for (const read of parts) {
+    const part = read();
+    token = Math.max(token, part.token);
+    yield add(part.frames);
+  }
+  yield add(encodeFrame({ type: "token", content: token }));
+  yield tail();
 }
 
 async function* framesOf(

@@ -7,7 +7,7 @@ import type { StoredFormats } from "./stored_formats.ts";
 import { BACKUP_PROTOCOL } from "./protocol.ts";
 import { type BackupCommands, serveCommand } from "./serve.ts";
 import type { StoreContext } from "../../store/caller/member.ts";
-import { backUp, backUpLocally } from "./backup.ts";
+import { backUp, type BackupPart, localPartOf } from "./backup.ts";
 import { LeaderService } from "./leader_service.ts";
 import { Restore } from "./restore.ts";
 import type { BackupOptions } from "./types.ts";
@@ -71,9 +71,9 @@ export class Backups implements BackupCommands {
     return backUp(this.#context, this.#leaders, options);
   }
 
-  /** See {@link backUpLocally}. */
-  localChunks(): Generator<Uint8Array> | undefined {
-    return backUpLocally(this.#context, this.#leaders.formats);
+  /** See {@link localPartOf}. */
+  localPartOf(partition: number): (() => BackupPart) | undefined {
+    return localPartOf(this.#context, this.#leaders.formats, partition);
   }
 
   load(read: () => Promise<Uint8Array | undefined>, options: BackupOptions): Promise<void> {

@@ -1,13 +1,14 @@
 /**
  * The backup that keeps the data of unconfigured copies through a clean stop. When no copy stays,
  * the controller saves it after the work of all has ended, and the others serve it until it has.
- * Copies that cannot wait for that leave a mark, and the last of them saves its own replicas.
+ * Copies that cannot wait for that leave a mark and their replicas, from which the last one saves it.
  *
  * @module
  */
 import { wordOf } from "../../../kit/pure/words.ts";
 import { pause } from "../../../kit/scheduling/clock_waits.ts";
-import type { MemberRecord } from "../../coordination/core/state.ts";
+import type { MemberId, MemberRecord, State } from "../../coordination/core/state.ts";
+import { type BackupPart, backUpParts } from "../backup/backup.ts";
 import type { MemberRuntime } from "../member_runtime.ts";
 import type { PeerProgress, Progress } from "./peer_progress.ts";
 import { hasData, lastReplicaCount, stayingMembers } from "./successors.ts";
@@ -35,13 +36,18 @@ export interface BackupFile {
   load(runtime: MemberRuntime, signal: AbortSignal | undefined): Promise<void>;
   /** Makes copies that start from now on wait until this one has closed. */
   announceStop(): void;
+  /** Leaves a replica for the last copy that exits. */
+  leavePart(processId: string, partition: number, part: BackupPart): void;
+  /** Finds the replica that was left last by one of these processes. */
+  partOf(processIds: readonly string[], partition: number): (() => BackupPart) | undefined;
   /**
    * Records that this copy will save nothing later. Unless a backup appears, the next start reports the loss.
    *
-   * @returns Those of `peerIds` that have recorded it too. Of two simultaneous calls, at least one sees the other.
+   * @param processIds The last process of each member.
+   * @returns Those of them that have recorded it too. Of two simultaneous calls, at least one sees the other.
    */
-  markExit(processId: string, peerIds: readonly string[]): readonly string[];
-  /** Removes this copy's mark, and a backup that it has saved, as it goes on running after all. */
+  markExit(processId: string, processIds: readonly string[]): readonly string[];
+  /** Removes this copy's mark and replicas, and a backup that it has saved, as it goes on running after all. */
   revokeExit(): void;
   begin(): Draft;
   /** Whether a copy runs that has none of these addresses. */
@@ -111,7 +117,7 @@ async function settle(
       // After the others have crashed, a partition may serve no read until they are evicted.
       const isSurvivor = runtime.state.members.length > 1 &&
         statuses.every((status) => status === "gone");
-      const chunks = (isSurvivor && runtime.backups.localChunks()) ||
+      const chunks = (isSurvivor && chunksAtOnce(runtime, file)) ||
         runtime.backups.chunks({ signal });
       await save(runtime, file, chunks, signal).finally(() => report("stopped"));
     }
@@ -156,20 +162,25 @@ export function saveAtOnce(
   const { backupFile: file, state, local, logger } = runtime;
   if (file === undefined || !hasData(state) || file.isPending) return;
   const hasAll = ({ id }: MemberRecord): boolean =>
-    state.partitions.every(({ storeGeneration, inSync }) =>
-      storeGeneration === undefined || inSync.some(({ member }) => member === id)
-    );
-  const own = state.members.find(({ id }) => id === local.member)?.session;
+    storedPartitions(state).every((partition) => isInSync(state, partition, id));
+  const own = state.members.find(({ id }) => id === local.member);
+  const [ownId = crypto.randomUUID()] = processIdsOf(own ? [own] : []);
   const peers = state.members.filter(({ id, addr, session }) =>
     id !== local.member && session !== undefined && !isGone(addr)
   );
   let draft: Draft | undefined;
   try {
-    const peerIds = peers.map(({ session }) => session!.processId);
-    const exited = file.markExit(own?.processId ?? crypto.randomUUID(), peerIds);
+    // Any of the peers may be the last to exit.
+    if (runtime.failure === undefined && !peers.every(hasAll)) {
+      for (const partition of storedPartitions(state)) {
+        const read = runtime.backups.localPartOf(partition);
+        if (read !== undefined) file.leavePart(ownId, partition, read());
+      }
+    }
+    const exited = file.markExit(ownId, processIdsOf(state.members));
     const running = peers.filter(({ session }) => !exited.includes(session!.processId));
     if (running.some((peer) => peer.leaving === undefined || hasAll(peer))) return;
-    const chunks = runtime.failure === undefined ? runtime.backups.localChunks() : undefined;
+    const chunks = runtime.failure === undefined ? chunksAtOnce(runtime, file) : undefined;
     if (chunks === undefined) {
       // One that has all data may be saving it, and so may those that run.
       if (running.length > 0 || peers.some(hasAll)) return;
@@ -186,6 +197,31 @@ export function saveAtOnce(
   } finally {
     draft?.discard();
   }
+}
+
+/** A backup from this copy's replicas and those that others have left. `undefined` if one is missing. */
+function chunksAtOnce(
+  { state, backups }: MemberRuntime,
+  file: BackupFile,
+): Iterable<Uint8Array> | undefined {
+  const parts = storedPartitions(state).map((partition) => {
+    const holders = state.members.filter(({ id }) => isInSync(state, partition, id));
+    return backups.localPartOf(partition) ?? file.partOf(processIdsOf(holders), partition);
+  });
+  const isWhole = state.restore === undefined && parts.every((part) => part !== undefined);
+  return isWhole ? backUpParts(state, parts) : undefined;
+}
+
+function storedPartitions({ partitions }: State): readonly number[] {
+  return [...partitions.keys()].filter((index) => partitions[index]!.storeGeneration !== undefined);
+}
+
+function isInSync({ partitions }: State, partition: number, id: MemberId): boolean {
+  return partitions[partition]!.inSync.some(({ member }) => member === id);
+}
+
+function processIdsOf(members: readonly MemberRecord[]): readonly string[] {
+  return members.flatMap(({ session, lastProcessId }) => session?.processId ?? lastProcessId ?? []);
 }
 
 /** The addresses of the other members that have a session. */

@@ -110,6 +110,10 @@ export class LocalCopies {
     return this.#program.id;
   }
 
+  get placeId(): string {
+    return this.#program.placeId;
+  }
+
   /** The ports of this program's running copies. */
   async runningPorts(): Promise<readonly number[]> {
     return await livePorts(

@@ -19,6 +19,8 @@ export interface Program {
   readonly entryFile: string;
   /** Shared by all programs of this user, and closed to other users. */
   readonly directory: string;
+  /** Equal for processes with the same `directory`. */
+  readonly placeId: string;
 }
 
 /** @throws {Error} When copies cannot meet. The message completes "copies do not meet, as …". */
@@ -34,6 +36,7 @@ export async function identifyProgram(clusterName: string): Promise<Program> {
     project: idOf([workingDirectory, clusterName]),
     entryFile: entry,
     directory,
+    placeId: idOf([await realpath(directory)]).slice(0, 8),
   };
 }
 

@@ -7,15 +7,21 @@
  * `PROGRAM.stopping-PORT` marks a copy that stops with all others. A port names the file's owner,
  * and another copy takes over or removes the files of one that no longer runs.
  * `PROGRAM.exited-PROCESS` marks a copy that has ended without waiting for the save. It outlasts the
- * copy's hold on its port, so it has the session's process id instead.
+ * copy's hold on its port, so it has the session's process id instead. `PROGRAM.parts-PROCESS` is a
+ * directory with that copy's replicas: for each partition, the largest token and the backup's frames.
+ *
+ * `PROGRAM` is `ID_PLACE`. Copies with another `TMPDIR` are another cluster, and have another place.
  *
  * @module
  */
+import { Buffer } from "node:buffer";
 import {
   closeSync,
   fsyncSync,
+  mkdirSync,
   openSync,
   readdirSync,
+  readFileSync,
   renameSync,
   rmSync,
   statSync,
@@ -33,6 +39,7 @@ import { pause } from "../../../kit/scheduling/clock_waits.ts";
 import { StoppedError } from "../../../kit/stopped_error.ts";
 import { backendOf } from "../../coordination/coordination.ts";
 import { ClusterError } from "../../coordination/errors.ts";
+import type { BackupPart } from "../../member/backup/backup.ts";
 import type { MemberRuntime } from "../../member/member_runtime.ts";
 import type { ResolvedOptions } from "../../member/resolved_options.ts";
 import type { BackupFile, Draft } from "../../member/shutdown/final_backup.ts";
@@ -43,10 +50,14 @@ const POLL_MS = 25;
 /** After this time, no copy still lists a session that another has seen end. */
 const MARK_KEPT_MS = 60_000;
 const CHUNK_BYTES = 256 * 1024;
+const TOKEN_BYTES = 8;
+const REMOVE = { force: true, recursive: true } as const;
 
 /** The running copies of a program. */
 export interface Copies {
   readonly programId: string;
+  /** Identifies the directory in which they meet. */
+  readonly placeId: string;
   runningPorts(): Promise<readonly number[]>;
 }
 
@@ -119,12 +130,25 @@ export class SavedData implements BackupFile {
     await writeFile(join(this.#directory, ".gitignore"), "*\n").catch((error) => {
       if (!["ENOSPC", "EDQUOT"].includes(errorCode(error) ?? "")) throw error;
     });
+    await this.#awaitStop(signal);
+    if ((await this.#copies.runningPorts()).length === 0) await this.#adoptBackup();
+  }
+
+  /** Takes the backup of another place if this one has none, since some shells change `TMPDIR` each time. */
+  async #adoptBackup(): Promise<void> {
+    const files = this.#filesOfAllPlaces();
+    if (files.some((file) => file.place === this.#copies.placeId && isPending(file))) return;
+    const path = newestOf(files.flatMap(({ kind, path }) => kind === "backup" ? path : []));
+    if (path !== undefined) await take(path, this.#path("backup"));
+  }
+
+  async #awaitStop(signal: AbortSignal | undefined): Promise<void> {
     for (;; await pause(systemClock(), POLL_MS)) {
       signal?.throwIfAborted();
-      const marks = this.#files().filter(({ kind }) => /^(stopping|saving|exited)$/.test(kind));
+      const marks = this.#files().filter(({ kind }) => !/^(backup|loading|loaded)$/.test(kind));
       if (marks.length === 0) return;
       const running = await this.#copies.runningPorts();
-      const owned = marks.filter(({ kind }) => kind !== "exited" || running.length === 0);
+      const owned = marks.filter((mark) => !isOfExit(mark) || running.length === 0);
       if (owned.length === 0) return;
       if (owned.some(({ port }) => running.includes(port))) continue;
       // A copy that has just closed has removed its own.
@@ -134,7 +158,7 @@ export class SavedData implements BackupFile {
           "the last stop was cut short before its data was saved, so this cluster starts empty: await close() and give it time, or set CK_DIR to keep the data on disk",
         );
       }
-      for (const { path } of left) await rm(path, { force: true });
+      for (const { path } of left) await rm(path, REMOVE);
     }
   }
 
@@ -150,11 +174,7 @@ export class SavedData implements BackupFile {
       if (file.port !== this.#port && (await this.#copies.runningPorts()).includes(file.port)) {
         continue;
       }
-      const isTaken = await rename(file.path, loading).then(() => true, (error) => {
-        if (errorCode(error) === "ENOENT") return false; // another copy was first
-        throw error;
-      });
-      if (!isTaken) continue;
+      if (!await take(file.path, loading)) continue;
       await this.#restore(runtime, loading, file.kind === "loading", signal);
       break;
     }
@@ -171,23 +191,42 @@ export class SavedData implements BackupFile {
     }
   }
 
-  markExit(processId: string, peerIds: readonly string[]): readonly string[] {
+  leavePart(processId: string, partition: number, { token, frames }: BackupPart): void {
+    const directory = this.#path(`parts-${processId}`), draft = join(directory, "draft");
+    this.#exitFiles.add(directory);
+    mkdirSync(directory, { recursive: true, mode: 0o700 });
+    const bytes = Buffer.concat([new Uint8Array(TOKEN_BYTES), frames]);
+    bytes.writeDoubleBE(token);
+    writeFileSync(draft, bytes, { mode: 0o600 });
+    renameSync(draft, join(directory, String(partition)));
+  }
+
+  partOf(processIds: readonly string[], partition: number): (() => BackupPart) | undefined {
+    const path = newestOf(processIds.map((id) => join(this.#path(`parts-${id}`), `${partition}`)));
+    return path === undefined ? undefined : () => {
+      const bytes = readFileSync(path);
+      return { token: bytes.readDoubleBE(), frames: bytes.subarray(TOKEN_BYTES) };
+    };
+  }
+
+  markExit(processId: string, processIds: readonly string[]): readonly string[] {
     const own = this.#path(`exited-${processId}`);
     writeFileSync(own, "", { mode: 0o600 });
     this.#exitFiles.add(own);
-    const marks = this.#files().filter(({ kind }) => kind === "exited");
-    for (const { path, owner } of marks) {
-      const sinceMs = statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? Infinity;
-      const isStale = !peerIds.includes(owner) && Date.now() - sinceMs > MARK_KEPT_MS;
-      if (isStale) rmSync(path, { force: true });
+    const files = this.#files().filter(isOfExit);
+    for (const { path, owner } of files) {
+      const sinceMs = changedMs(path) ?? Infinity;
+      if (!processIds.includes(owner) && Date.now() - sinceMs > MARK_KEPT_MS) rmSync(path, REMOVE);
     }
-    return peerIds.filter((id) => marks.some(({ owner }) => owner === id));
+    return processIds.filter((id) =>
+      files.some(({ kind, owner }) => kind === "exited" && owner === id)
+    );
   }
 
   revokeExit(): void {
     if (this.#exitFiles.size === 0) return;
     for (const path of [...this.#exitFiles, this.#path(`stopping-${this.#port}`)]) {
-      rmSync(path, { force: true });
+      rmSync(path, REMOVE);
     }
     this.#exitFiles.clear();
     this.#isStopping = false;
@@ -267,29 +306,62 @@ export class SavedData implements BackupFile {
   }
 
   #pending(): SavedFile | undefined {
-    return this.#files().find(({ kind }) => kind === "backup" || kind === "loading");
+    return this.#files().find(isPending);
   }
 
   #files(): readonly SavedFile[] {
+    return this.#filesOfAllPlaces().filter(({ place }) => place === this.#copies.placeId);
+  }
+
+  #filesOfAllPlaces(): readonly SavedFile[] {
     return namesIn(this.#directory).flatMap((name) => {
-      const [, id, kind = "", owner = ""] = /^(\w+)\.([a-z]+)(?:-(.+))?$/.exec(name) ?? [];
+      const [, id, place = "", kind = "", owner = ""] =
+        /^(\w+)_(\w+)\.([a-z]+)(?:-(.+))?$/.exec(name) ?? [];
       const path = join(this.#directory, name);
-      return id === this.#copies.programId ? { path, kind, owner, port: Number(owner) } : [];
+      return id === this.#copies.programId ? { path, place, kind, owner, port: Number(owner) } : [];
     });
   }
 
   #path(ending: string): string {
-    return join(this.#directory, `${this.#copies.programId}.${ending}`);
+    const { programId, placeId } = this.#copies;
+    return join(this.#directory, `${programId}_${placeId}.${ending}`);
   }
 }
 
 interface SavedFile {
+  readonly place: string;
   readonly path: string;
   readonly kind: string;
   /** A port or a process id; empty if the file has none. */
   readonly owner: string;
   /** The owner as a number, which is no running copy's port unless it names one. */
   readonly port: number;
+}
+
+function isPending({ kind }: SavedFile): boolean {
+  return kind === "backup" || kind === "loading";
+}
+
+function isOfExit({ kind }: SavedFile): boolean {
+  return kind === "exited" || kind === "parts";
+}
+
+/** Renames a file. @returns `false` if another copy was first. */
+function take(from: string, to: string): Promise<boolean> {
+  return rename(from, to).then(() => true, (error) => {
+    if (errorCode(error) === "ENOENT") return false;
+    throw error;
+  });
+}
+
+function changedMs(path: string): number | undefined {
+  return statSync(path, { throwIfNoEntry: false })?.mtimeMs;
+}
+
+/** The file that changed last, among those that exist. */
+function newestOf(paths: readonly string[]): string | undefined {
+  return paths.map((path) => ({ path, atMs: changedMs(path) ?? 0 })).filter(({ atMs }) => atMs > 0)
+    .sort((a, b) => b.atMs - a.atMs)[0]?.path;
 }
 
 /** A directory that was removed meanwhile fails the save, which reports it. */

@@ -4,6 +4,7 @@ import {
   appendFileSync,
   chmodSync,
   existsSync,
+  mkdtempSync,
   readdirSync,
   readFileSync,
   renameSync,
@@ -14,7 +15,8 @@ import process from "node:process";
 import { describe, it } from "node:test";
 import { startCommand } from "../../../cli/_harness.ts";
 import { needs } from "../../../tests/_needs.ts";
-import { eventually, formed, Machine, mainFile, serversOf } from "./_harness.ts";
+import { Program, thisRuntime } from "../../../tests/support/program.ts";
+import { eventually, formed, Machine, mainFile, report, serversOf } from "./_harness.ts";
 
 const ALL = needs("posix", "net", "run", "read", "write", "env", "sys");
 const SLOW = { timeout: 120_000 };
@@ -109,6 +111,52 @@ describe("the data of unconfigured copies", ALL, () => {
     assertEquals(await count(await laptop.start()), 2);
     assertEquals(laptop.endings, ["gitignore", "loaded"]);
   });
+
+  it("survives five that call process.exit() at once, of which none has all", SLOW, async () => {
+    await using laptop = new Laptop();
+    const before = await laptop.form(5, { DRAIN: "exit" });
+    const counts = async ({ url }) => await (await fetch(`${url}/counts`)).json();
+    assertEquals(await counts(before[0]), Array(40).fill(1));
+    await eventually(async () => {
+      const { holders } = await report(before[0]);
+      return before.every(({ addr }) => holders.filter((one) => one === addr).length < 8);
+    });
+    await stop("SIGTERM", ...before);
+    assertEquals(await counts(await laptop.start()), Array(40).fill(2));
+    assertEquals(laptop.endings, ["gitignore", "loaded"]);
+  });
+
+  it("is kept apart for clusters with another TMPDIR, and follows a change", SLOW, async () => {
+    await using laptop = new Laptop();
+    const [here, there, elsewhere] = ["a", "b", "c"].map((name) => (
+      { TMPDIR: mkdtempSync(`${laptop.tmp}/${name}`), CK_CLUSTER_NAME: "shop" }
+    ));
+    const [a, b] = [await laptop.start(here), await laptop.start(there)];
+    assertEquals([await count(a), await count(b), await count(b)], [1, 1, 2]);
+    await stop("SIGTERM", a);
+    await stop("SIGTERM", b);
+    const [c, d] = [await laptop.start(here), await laptop.start(there)];
+    assertEquals([await count(c), await count(d)], [2, 3]);
+    await stop("SIGTERM", c);
+    await stop("SIGTERM", d);
+    assertEquals(await count(await laptop.start(elsewhere)), 4);
+  });
+
+  for (const env of [{}, { THREAD: "1" }]) {
+    const name = `survives the closing of its terminal${env.THREAD ? " with a thread" : ""}`;
+    it(name, { ...SLOW, ...needs("linux") }, async () => {
+      await using laptop = new Laptop();
+      const command = [...thisRuntime(), mainFile("server")].join(" ");
+      await using terminal = new Program(["script", "-qc", `exec ${command}`, "/dev/null"], {
+        env: { ...laptop.env, ...env, TMPDIR: laptop.tmp },
+      });
+      const server = await eventually(() => serversOf(terminal)[0]);
+      assertEquals(await count(server), 1);
+      await terminal.end("SIGKILL");
+      await eventually(() => laptop.endings.includes("backup"));
+      assertEquals(await count(await laptop.start()), 2);
+    });
+  }
 
   it("survives a stop of the copy that another's crash has left alone", SLOW, async () => {
     await using laptop = new Laptop();

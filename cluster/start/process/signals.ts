@@ -38,7 +38,8 @@ export interface SignalOptions {
 /**
  * Closes a member and drains `listen()` on SIGTERM or SIGINT, then raises the signal again. If the program handles the signal too, the
  * member stands by instead while the program drains, or until the program removes its listener and sends the
- * signal again. Any other second SIGINT skips the graceful shutdown.
+ * signal again. Any other second SIGINT skips the graceful shutdown. A copy that saves its data also
+ * does so when its terminal is closed.
  *
  * @returns A function that removes the listeners.
  */
@@ -47,6 +48,7 @@ export function closeOnSignals(
   { drainTimeoutMs, mounted }: SignalOptions,
 ): () => void {
   const { process } = globalThis;
+  const { onStart, savesData } = internalsOf(cluster, "close");
   const force = new AbortController();
   let first:
     | { readonly awaitsPeer: boolean; readonly isCtrlC: boolean }
@@ -57,7 +59,8 @@ export function closeOnSignals(
   let endStandby = () => {};
   const stop = () => {
     program.close();
-    for (const { signal, listener } of listeners) process.removeListener(signal, listener);
+    for (const [signal, listener] of listeners) process.removeListener(signal, listener);
+    listeners.clear();
     endStandby();
   };
   const end = () => {
@@ -84,15 +87,14 @@ export function closeOnSignals(
   const onSignal = (signal: typeof SIGNALS[number]) => {
     noteSignal(signal);
     const kind = program.receive(signal, first === undefined);
-    const savesData = internalsOf(cluster, "close").savesData();
-    if (savesData && signal === "SIGTERM" && isWatchedByBun()) notifyExit();
+    if (savesData() && signal === "SIGTERM" && isWatchedByBun()) notifyExit();
     if (first === undefined) {
       announceClosing(internalsOf(cluster, "close"));
       if (mounted !== undefined && kind === "handled") return stop();
       const runtime = runtimeOf(cluster);
       const isCtrlC = signal === "SIGINT" && isatty(0);
       // Decided now: members that get the signal together are not restarting.
-      const awaitsPeer = !isCtrlC && !savesData && runtime !== undefined &&
+      const awaitsPeer = !isCtrlC && !savesData() && runtime !== undefined &&
         expectsRestartingPeer(runtime);
       first = { awaitsPeer, isCtrlC };
       internalsOf(cluster, "close").signalled(signal);
@@ -106,16 +108,30 @@ export function closeOnSignals(
     } else if (signal === "SIGINT") {
       if (kind === "unhandled") fatal = signal;
       // One Ctrl-C arrives twice under `npm start`.
-      if (savesData && fatal !== undefined) notifyExit();
+      if (savesData() && fatal !== undefined) notifyExit();
       force.abort();
       close();
       end();
     }
   };
+  const onHangUp = () => {
+    if (program.receive("SIGHUP", false) === "handled") return;
+    notifyExit();
+    fatal = "SIGHUP";
+    end();
+  };
   // A program's own `process.emit()` does not pass the signal's name.
-  const listeners = SIGNALS.map((signal) => ({ signal, listener: () => onSignal(signal) }));
-  for (const { signal, listener } of listeners) addMemberListener(signal, listener);
-  const program = new ProgramListeners(SIGNALS, mounted?.denoListeners);
+  const listeners = new Map<NodeJS.Signals, () => void>();
+  const listen = (signal: NodeJS.Signals, listener: () => void) => {
+    listeners.set(signal, listener);
+    addMemberListener(signal, listener);
+  };
+  for (const signal of SIGNALS) listen(signal, () => onSignal(signal));
+  const program = new ProgramListeners([...SIGNALS, "SIGHUP"], mounted?.denoListeners);
+  onStart(() => {
+    // A listener would undo `nohup`, which leaves no output on a terminal.
+    if (listeners.size > 0 && savesData() && (isatty(1) || isatty(2))) listen("SIGHUP", onHangUp);
+  });
   return stop;
 }
 

@@ -36,6 +36,11 @@ if (WORKERS && workers.isPrimary) {
   const server = createServer(async (request, response) => {
     response.setHeader("connection", "close");
     if (request.url === "/count") return response.end(await count().then(String, String));
+    if (request.url === "/counts") {
+      const counters = cluster.store<number>("counters");
+      const all = Array.from({ length: 40 }, (_, index) => counters.increment(`key${index}`));
+      return response.end(JSON.stringify((await Promise.all(all)).map(({ value }) => value)));
+    }
     if (request.url === "/slow") {
       response.flushHeaders();
       for await (const _ of request); // until the test ends the body
