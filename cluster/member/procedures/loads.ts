@@ -7,16 +7,20 @@ const LOADS: ComponentKey<Loads> = { name: "loads" };
 
 /** Entries that a member reads or indexes in one turn of the event loop, over all its partitions. */
 const ENTRIES_PER_TURN = 4_096;
+/** A load lets the others go first after this many entries. */
+const ENTRIES_PER_SHARE = 1_024;
 const FAILED_LOAD_PAUSE_MS = 5_000;
 
 interface Load {
   readonly slices: Iterator<number>;
   readonly isWanted: () => boolean;
+  /** The entries since it last went to the end of the queue. */
+  spent: number;
   resolve(value: unknown): void;
   readonly reject: (error: unknown) => void;
 }
 
-/** The member's one instance, which tasks and alarms share. */
+/** The member's one instance, which procedures, alarms and objects share. */
 export function loadsOf(context: Pick<MemberContext, "components" | "defer">): Loads {
   return context.components.get(LOADS, () => new Loads(context.defer));
 }
@@ -46,8 +50,9 @@ export function startLoad(
 }
 
 /**
- * Runs the loads of a member's partitions one after another, within one budget for each turn. A failover
- * starts many at once. Together they could block the member past its lease, which would start them again elsewhere.
+ * Runs the loads of a member's partitions within one budget for each turn. A failover starts many at
+ * once. Together they could block the member past its lease, which would start them again elsewhere.
+ * They are served round-robin, so that a small load does not wait for the end of a large one.
  */
 export class Loads {
   readonly #defer: (act: () => void) => void;
@@ -66,18 +71,18 @@ export class Loads {
    */
   run<T>(slices: Iterator<number, T>, isWanted: () => boolean): Promise<T | undefined> {
     return new Promise((resolve, reject) => {
-      this.#waiting.push({ slices, isWanted, resolve, reject });
+      this.#waiting.push({ slices, isWanted, spent: 0, resolve, reject });
       this.#advance();
     });
   }
 
   #advance(): void {
     while (this.#waiting.size > 0 && this.#spent < ENTRIES_PER_TURN) {
-      const { slices, isWanted } = this.#waiting.at(0)!;
+      const load = this.#waiting.at(0)!;
       try {
-        const slice = isWanted() ? slices.next() : undefined;
+        const slice = load.isWanted() ? load.slices.next() : undefined;
         if (slice === undefined || slice.done) this.#waiting.shift().resolve(slice?.value);
-        else this.#spent += slice.value;
+        else this.#charge(load, slice.value);
       } catch (error) {
         this.#waiting.shift().reject(error);
       }
@@ -89,5 +94,13 @@ export class Loads {
       this.#spent = 0;
       this.#advance();
     });
+  }
+
+  #charge(first: Load, entries: number): void {
+    this.#spent += entries;
+    first.spent += entries;
+    if (first.spent < ENTRIES_PER_SHARE) return;
+    first.spent = 0;
+    this.#waiting.push(this.#waiting.shift());
   }
 }

@@ -32,6 +32,23 @@ describe("the loads of a new leader", () => {
     assert(turns.length > 0 && Math.max(...turns) < 8_192, `${turns}`);
   });
 
+  it("take turns by their work, however small their slices are", async () => {
+    const deferred = [], loads = new Loads((act) => deferred.push(act));
+    let turns = 0;
+    function* slices(count, entries) {
+      for (const _ of range(count)) yield entries;
+      return turns;
+    }
+    const ended = Promise.all(
+      [[1_000, 2_048], [2_000, 1], [1, 2_048]].map((size) =>
+        loads.run(slices(...size), () => true)
+      ),
+    );
+    for (; deferred.length > 0; deferred.pop()()) turns++;
+    const [large, alarms, page] = await ended;
+    assert(large >= 500 && alarms <= 3 && page <= 3, `${[large, alarms, page]}`);
+  });
+
   it("go on after one that fails or is no longer wanted", async () => {
     const [deferred, seen] = [[], []];
     const loads = new Loads((act) => deferred.push(act));

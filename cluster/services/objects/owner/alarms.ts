@@ -63,6 +63,8 @@ export class Alarms implements AlarmSource {
   /** In wall time. */
   readonly #heap = new EventHeap();
   readonly #timer: DeadlineTimer;
+  /** The kinds that the running load must skip, as its entries were read before their deletion. */
+  readonly #forgotten = new Set<string>();
   #wakesAtMs = Infinity;
   #isLoading = false;
   #isStopped = false;
@@ -82,10 +84,11 @@ export class Alarms implements AlarmSource {
     this.#isLoading = true;
     for (const [text, dueMs] of entries) {
       const [kind, key, name] = JSON.parse(text) as [string, string, string];
-      this.set({ kind, key }, name, Number(dueMs));
+      if (!this.#forgotten.has(kind)) this.set({ kind, key }, name, Number(dueMs));
       yield 1;
     }
     this.#isLoading = false;
+    this.#forgotten.clear();
     if (this.#heap.size > 0) this.#wakeBy(this.#heap.nextAt);
   }
 
@@ -126,6 +129,7 @@ export class Alarms implements AlarmSource {
 
   /** Drops the alarms of a kind without a write. Yields 1 for each object. */
   *forget(kind: string): Generator<number> {
+    if (this.#isLoading) this.#forgotten.add(kind);
     for (const [id, alarms] of this.#byObject) {
       for (const alarm of alarms.values()) {
         if (alarm.kind === kind) this.#put(id, alarm.name, undefined);

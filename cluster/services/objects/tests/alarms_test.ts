@@ -170,6 +170,18 @@ describe("objects: alarms", () => {
     assertLessOrEqual(time.nowMs - triedMs.at(-1)!, 300_000);
   });
 
+  it("a load skips the alarms of a kind that is cleared meanwhile", () => {
+    const time = new VirtualTime();
+    const clocks = { clock: new SimProcess(time).clock, wallMs: () => time.nowMs };
+    const alarms = new Alarms({ services: clocks });
+    const objects = ["old 1", "old 2", "new 1"].map((id) => id.split(" "));
+    const load = alarms.load(objects.map((id) => [JSON.stringify([...id, "a"]), "9e12"]));
+    load.next();
+    alarms.forget("old").toArray();
+    load.toArray();
+    assertEquals(objects.map(([kind, key]) => alarms.dueTimesOf({ kind, key }).size), [0, 0, 1]);
+  });
+
   it("a due alarm fires and is retried although make sets the next one", async () => {
     const firedS: number[] = [];
     const env = await new TestCluster((self, { runtime: { wallMs } }) => {
