@@ -136,6 +136,7 @@ import "../cluster/services/channels/core/backlogs_test.ts";
 import "../cluster/services/channels/core/turns_test.ts";
 import "../cluster/services/channels/engine/outbox_test.ts";
 import "../cluster/services/channels/engine/wire_test.ts";
+import "../cluster/services/collections/api/availability_test.ts";
 import "../cluster/services/collections/api/collections_test.ts";
 import "../cluster/services/collections/core/partition_test.ts";
 import "../cluster/services/collections/core/tails_test.ts";

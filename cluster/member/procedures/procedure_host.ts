@@ -28,6 +28,8 @@ export interface ProcedureKind {
   readonly callSubject: string;
   /** An eager host loads every led partition. Any other waits for an entry or a call. */
   readonly isEager: boolean;
+  /** Its loader reads the end of the log, so it runs even while the partition cannot commit. */
+  readonly loadsUncommitted?: true;
 }
 
 /** One load of a partition. An abort ends it, although the leader stays the same. */
@@ -49,7 +51,7 @@ export interface Hosted {
   describe(operation: Operation): Record<string, unknown>;
 }
 
-/** Indexes a partition's committed entries, and yields the number of entries in each slice. */
+/** Indexes a partition's entries, and yields the number of entries in each slice. */
 export type Loader<T> = (led: LedPartition) => Iterator<number, T>;
 
 interface Slot<T> extends LedPartition {
@@ -149,15 +151,23 @@ export class ProcedureHost<T extends Hosted> {
     );
   }
 
-  /** The partition refuses calls meanwhile. So once its log is committed, its entries show every call. */
-  async #load(slot: Slot<T>): Promise<void> {
-    const { partition, leader, isCurrent } = slot;
+  /** Waits until the log is committed and no restore runs, or the load is no longer current. */
+  async #awaitCommit({ partition, leader, isCurrent }: LedPartition): Promise<void> {
     const { clock, data } = this.#context;
     const { log, log: { lastIndex } } = leader.replica;
     while (await data.lead(partition, leader.epoch) !== leader || log.commitIndex < lastIndex) {
       if (!isCurrent()) return;
       await pauseAtMost(clock, RETRY_MS, this.#closed.signal);
     }
+  }
+
+  /** The partition refuses calls meanwhile. So once its log is committed, its entries show every call. */
+  async #load(slot: Slot<T>): Promise<void> {
+    const { leader, isCurrent } = slot;
+    // A restore writes entries without the procedure, whose indexes would miss them.
+    const isRestoring = this.#context.data.assignments.state.restore !== undefined;
+    if (!this.#kind.loadsUncommitted || isRestoring) await this.#awaitCommit(slot);
+    if (!isCurrent()) return;
     const hosted = await loadsOf(this.#context).run(this.#loader(slot), isCurrent);
     if (hosted === undefined || !isCurrent()) return;
     slot.hosted = hosted;

@@ -22,6 +22,10 @@ export type Cause = readonly [reason: string, text: string];
 
 const OVERLOADED: Cause = ["overloaded", "too many calls are waiting. Lower the rate"];
 const NO_POLICY: Cause = ["timeout", "its policy is not in force yet. See cluster.health"];
+const LOADING: Cause = [
+  "timeout",
+  "its leader is still loading the partition's lists, sets or queues. Try again",
+];
 
 const CONTENDED =
   "updates of its key took the time. Make their functions faster, spread them over more keys, or use increment()";
@@ -55,7 +59,9 @@ export function failureOf(
   const stall = causeOf(call.partition);
   const isQueued = refusal === "busy" || call.attempts === 0;
   const lacksPolicy = refusal === "noPolicy" || call.policy?.waiting.has(call);
-  const own = lacksPolicy ? NO_POLICY : isQueued ? OVERLOADED : stall;
+  // A call that is held back waits for the same as the last one of its key that was sent.
+  const isLoading = (call.keyCalls?.firstHeld?.previous ?? call).refusal === "loading";
+  const own = lacksPolicy ? NO_POLICY : isLoading ? LOADING : isQueued ? OVERLOADED : stall;
   const [reason, general] = stall[0] === "timeout" ? own : stall;
   const ageMs = nowMs - call.startedMs;
   const cause = stall[0] === "timeout" ? causeOnKey(call, ageMs) ?? general : general;

@@ -213,6 +213,8 @@ export const REFUSALS = [
   "outOfOrder",
   /** The leader lacks the policy that `policyVersion` names. The client restores it, and retries. */
   "noPolicy",
+  /** The leader's `Procedure` is not loaded yet. The client retries, also one that takes this for `interrupted`. */
+  "loading",
 ] as const;
 
 /** The request was not served. */

@@ -12,6 +12,14 @@ export const NEEDS_BUDGET = 1;
 /** The `argument` of a `call` that its sender may have to continue, so no later call is pipelined behind it. */
 export const HAS_PAGES = 2;
 
+/** Tells which changes the queries of a key depend on, so that they wait for no others. */
+export interface Dependencies {
+  /** No later change of the leader's log affects the result. */
+  lastChangeOf(key: string): number;
+  /** Whether writes of these keys would affect the result. */
+  isAffectedBy(key: string, written: ReadonlySet<string>): boolean;
+}
+
 /** Evaluates `call` and `query` on one leader, against the end of its log. */
 export interface Procedure {
   /** The procedure may update its own indexes: the outcome is appended, or {@link abort} follows. */
@@ -32,11 +40,15 @@ export interface Procedure {
    * otherwise fails if it has {@link NEEDS_BUDGET}.
    */
   grows(operation: Operation): boolean;
+  /** Whether deleted data is still being removed, so that a call that grows waits instead of failing. */
+  expectsRoom?(operation: Operation): boolean;
   /** A key of the consumer that a call is charged to. Only a full member needs it. */
   budgetKeyOf(operation: Operation): string;
   /** The response to a call or to its retry. It may add what the log need not hold twice. */
   respond(operation: Operation, result: string): string;
   query(operation: Operation, now: Now): string | null;
+  /** Without them, a query waits for the commit of all earlier calls. */
+  readonly dependencies?: Dependencies;
   /** Whether deleted data is still being removed, and its entries may be all that is left. */
   isEmptying?(): boolean;
 }

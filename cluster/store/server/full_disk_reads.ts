@@ -46,12 +46,14 @@ export class FullDiskReads {
 
   /** The result of an operation on an uncompared leader; `undefined` if the usual comparison can end. */
   serve(partition: number, leader: PartitionLeader, operation: Operation): Result | undefined {
-    const { expiryClock } = this.#host;
+    const { context, expiryClock } = this.#host;
     const keys = this.#comparedKeys(partition, leader);
     if (keys === undefined) return undefined;
     if (keys === null) return REFUSED.diskFailed;
     const expiryMs = expiryClock.isChecked ? expiryClock.wallMs : Number.MAX_VALUE;
-    return readCompared(leader.core.tail, keys, operation, { expiryMs });
+    const now = { monotonicMs: context.clock.now(), wallMs: expiryClock.wallMs, expiryMs };
+    const { tail, executor } = leader.core;
+    return readCompared(tail, keys, operation, now, executor.procedureOf(operation.key));
   }
 
   /** Whether a leader's log, with its uncommitted changes, is known to have every acknowledged write. */

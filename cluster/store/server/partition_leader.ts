@@ -4,6 +4,7 @@ import { Envelope } from "../wire/methods.ts";
 import type { MemberContext } from "../../coordination/member_context.ts";
 import type { Callback } from "../../../transport/rpc/method.ts";
 import { fitsMessage, type Write } from "../core/change.ts";
+import { isCollectionKey } from "../core/keys.ts";
 import {
   Leader,
   type LeaderEffect,
@@ -157,8 +158,9 @@ export class PartitionLeader implements PartitionData {
   }
 
   /** Once one operation waits for the clock, all do, which keeps their order. */
-  #needsTime({ type, ttlMs }: Operation): boolean {
-    return ttlMs > 0 || type === "call" || type === "query" || this.#host.expiryClock.isAwaited ||
+  #needsTime({ type, key, ttlMs }: Operation): boolean {
+    const isTimed = ttlMs > 0 || type === "call" || (type === "query" && !isCollectionKey(key));
+    return isTimed || this.#host.expiryClock.isAwaited ||
       this.replica.entries.earliestExpiryMs < Infinity;
   }
 

@@ -132,14 +132,14 @@ export class Router {
       );
     }
     const leader = this.#leaders.get(partition);
-    if (leader?.replica.isUncompared === true) {
-      const result = this.#fullDiskReads.serve(partition, leader, operation);
-      if (result !== undefined) return reply.resolve(result);
-    }
     if (leader !== undefined) {
       const isCall = operation.type === "call" || operation.type === "query";
       if (isCall && leader.core.executor.procedureOf(operation.key) === undefined) {
         this.#host.onLeader(partition, serviceNamespaceOf(operation.key));
+      }
+      if (leader.replica.isUncompared) {
+        const result = this.#fullDiskReads.serve(partition, leader, operation);
+        if (result !== undefined) return reply.resolve(result);
       }
       // A handoff has begun its last flush, which this write would miss.
       if (

@@ -37,6 +37,8 @@ export abstract class Body implements Collection {
   isDeleted: boolean = false;
   /** The deadline of its header. A call on a body thus reads no header. */
   expiresAtMs: number = Infinity;
+  /** No later change of the log writes one of its items, except to delete garbage. */
+  lastChangeIndex: number = 0;
   protected readonly prefix: string;
   protected readonly read: Read;
 

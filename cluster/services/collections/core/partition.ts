@@ -23,6 +23,8 @@ import {
   type BodyRef,
   hasBody,
   isOfSet,
+  type ItemKey,
+  itemPrefixOf,
   MAX_INLINE_ITEMS,
   MAX_INLINE_LENGTH,
   parseItemKey,
@@ -48,7 +50,7 @@ export class Collections {
   readonly #garbage = new Queue<string>();
   readonly #tail: LogTail;
   readonly #read: Read;
-  readonly #onGarbage: () => void;
+  readonly #onGarbage: (headerKey: string) => void;
   /** By the key of their header. */
   readonly #bodies = new Map<string, Body>();
   /** No stored item has a later one. */
@@ -56,7 +58,7 @@ export class Collections {
   #overdraft = 0;
 
   /** @param onGarbage Called within a step of the leader, when {@link nextGarbage} has new work. */
-  constructor(tail: LogTail, onGarbage: () => void) {
+  constructor(tail: LogTail, onGarbage: (headerKey: string) => void) {
     this.#tail = tail;
     this.#read = (key) => tail.get(key).text;
     this.#onGarbage = onGarbage;
@@ -75,27 +77,46 @@ export class Collections {
     return this.#bodies.size > 0;
   }
 
-  /** Indexes the committed items, and yields the work of each slice. Only headers may change meanwhile. */
+  /**
+   * Indexes the items at the end of the log, and yields the work of each slice. Changes may commit
+   * meanwhile, but new ones may write only headers.
+   */
   *load(): Generator<number> {
+    const tail = this.#tail;
     const found = new Map<string, Body>();
-    for (const table of [...this.#tail.replica.entries.tables.values()]) {
+    const bodyOf = (item: ItemKey): Body => {
+      const id = `${item.body} ${item.headerKey}`;
+      if (!found.has(id)) found.set(id, this.#newBody(item.headerKey, item.body));
+      return found.get(id)!;
+    };
+    const pending = new Set(tail.pendingKeys("").filter(isCollectionKey));
+    for (const table of [...tail.replica.entries.tables.values()]) {
       if (!isCollectionKey(table.prefix)) continue;
       // A deletion moves the last entry into its slot, so a walk from the end misses none.
       for (let end = table.size; end > 0; end = Math.min(end, table.size)) {
         let work = 0;
         for (const start = Math.max(0, end - SLICE_ENTRIES); end > start; work++) {
-          const item = parseItemKey(table.keyAt(--end));
+          const key = table.keyAt(--end), item = parseItemKey(key);
           if (item === undefined) continue;
-          const id = `${item.body} ${item.headerKey}`;
-          if (!found.has(id)) found.set(id, this.#newBody(item.headerKey, item.body));
-          found.get(id)!.load(item.name, isOfSet(table.prefix) ? table.textAt(end) : "");
+          if (pending.size > 0 && pending.has(key)) continue;
+          bodyOf(item).load(item.name, isOfSet(table.prefix) ? table.textAt(end) : "");
           work += ITEM_WORK;
         }
         yield work;
       }
     }
+    for (const key of pending) {
+      const item = parseItemKey(key);
+      if (item === undefined) continue;
+      const body = bodyOf(item), text = this.#read(key);
+      if (text !== null) body.load(item.name, text);
+      if (belongsTo(this.#read(item.headerKey), item)) {
+        body.lastChangeIndex = Math.max(body.lastChangeIndex, tail.pendingIndex(key));
+      }
+      yield ITEM_WORK;
+    }
     for (const body of found.values()) {
-      const header = this.#tail.get(body.headerKey);
+      const header = tail.get(body.headerKey);
       if (bodyIn(header.text ?? "") === body.number) this.#adopt(body, header);
       else body.isDeleted = true;
       this.#noteGarbage(body);
@@ -124,6 +145,22 @@ export class Collections {
     return false;
   }
 
+  /** No later change affects a collection. The position may be committed, or 0. */
+  lastChangeOf(key: string): number {
+    return Math.max(this.#tail.pendingIndex(key), this.#bodies.get(key)?.lastChangeIndex ?? 0);
+  }
+
+  /** Whether writes of these entries would affect a collection. */
+  isAffectedBy(key: string, written: ReadonlySet<string>): boolean {
+    if (written.has(key)) return true;
+    const body = this.#bodies.get(key);
+    if (body === undefined) return false;
+    const prefix = itemPrefixOf(key, body.number);
+    return written.values().some((one) =>
+      one.startsWith(prefix) && belongsTo(body.header, parseItemKey(one)!)
+    );
+  }
+
   query({ key, text }: Operation, now: Now): string {
     const command = commandOf(key, text);
     if (command === undefined || !isQuery(command.type)) return FAILURES.malformed;
@@ -150,7 +187,10 @@ export class Collections {
     const ttlMs = "ttlMs" in command ? command.ttlMs : undefined;
     const expiresAtMs = ttlMs === undefined ? old.expiresAtMs : now.wallMs + (ttlMs || Infinity);
     const stored = this.#storedForm(key, collection, writes), { header } = stored;
-    if (stored instanceof Body) stored.expiresAtMs = expiresAtMs;
+    if (stored instanceof Body) {
+      stored.expiresAtMs = expiresAtMs;
+      if (writes.length > 0) stored.lastChangeIndex = this.#tail.replica.log.lastIndex + 1;
+    }
     if (header !== old.text) writes.push(writeOf(key, header, expiresAtMs));
     else if (expiresAtMs !== old.expiresAtMs) writes.push(writeOf(key, KEEP_VALUE, expiresAtMs));
     if (writes.length > 0 && (command.type === "push" || command.type === "add")) {
@@ -222,7 +262,7 @@ export class Collections {
   #noteGarbage(body: Body): void {
     if (!body.hasGarbage) return;
     this.#littered.add(body);
-    this.#onGarbage();
+    this.#onGarbage(body.headerKey);
   }
 }
 
@@ -232,6 +272,13 @@ function commandOf(key: string, text: string | null): Command | undefined {
 
 function bodyIn(header: string): number | undefined {
   return hasBody(header) ? (JSON.parse(header) as BodyRef).body : undefined;
+}
+
+/** Whether an item is one of those that a header refers to, and so is no garbage. */
+function belongsTo(header: string | null, item: ItemKey): boolean {
+  if (header === null || !hasBody(header)) return false;
+  const { body, head } = JSON.parse(header) as BodyRef;
+  return body === item.body && (head === undefined || Number(item.name) >= head);
 }
 
 function execute(

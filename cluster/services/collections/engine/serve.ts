@@ -20,6 +20,7 @@ import type { Operation } from "../../../store/core/operation.ts";
 import type { Procedure } from "../../../store/core/procedure.ts";
 import { FAILURES } from "../core/commands.ts";
 import { Collections } from "../core/partition.ts";
+import { Sweeps } from "./sweeps.ts";
 
 const SERVICE: ComponentKey<HostingService> = { name: "collections" };
 const KIND: ProcedureKind = {
@@ -27,13 +28,15 @@ const KIND: ProcedureKind = {
   loadSubject: "loading lists and sets",
   callSubject: "a call of a list or set",
   isEager: false,
+  loadsUncommitted: true,
 };
 
 /** Lets a member lead collections, even if its program does not use them. */
 export function serveCollections(context: StoreContext): void {
+  const sweeps = new Sweeps(context);
   serveProcedure(context, KIND, SERVICE, () => ({
     host: new ProcedureHost(context, KIND, function* (led) {
-      const leader = new CollectionsLeader(context, led);
+      const leader = new CollectionsLeader(context, led, sweeps);
       yield* leader.core.load();
       return leader;
     }),
@@ -45,17 +48,30 @@ class CollectionsLeader implements Hosted {
   readonly procedure: Procedure;
   readonly #context: StoreContext;
   readonly #led: LedPartition;
+  readonly #sweeps: Sweeps;
+  /** The namespaces that have had garbage since the running sweep began. */
+  readonly #littered = new Set<string>();
   /** The sweep waits for the end of the load, which must not miss an item. */
   #isSweeping = true;
 
-  constructor(context: StoreContext, led: LedPartition) {
+  constructor(context: StoreContext, led: LedPartition, sweeps: Sweeps) {
     this.#context = context;
     this.#led = led;
-    const core = this.core = new Collections(led.leader.core.tail, () => this.#sweepSoon());
+    this.#sweeps = sweeps;
+    const core = this.core = new Collections(led.leader.core.tail, (headerKey) => {
+      this.#littered.add(namespaceOf(headerKey));
+      this.#sweepSoon();
+    });
     this.procedure = {
       call: (operation, now, isFull) => core.call(operation, now, isFull),
       query: (operation, now) => core.query(operation, now),
+      dependencies: core,
       grows: (operation) => core.grows(operation),
+      expectsRoom: ({ key }) => {
+        // The call may be pipelined behind a deletion whose sweep has not begun.
+        this.#reportSweep();
+        return sweeps.mayRelieve(namespaceOf(key));
+      },
       isEmptying: () => this.#isSweeping && !core.hasBodies,
       budgetKeyOf: ({ key }) => key,
       respond: (_, result) => result,
@@ -80,19 +96,31 @@ class CollectionsLeader implements Hosted {
     this.#context.defer(() => void this.#sweep().catch(this.#context.fail));
   }
 
+  /** Calls that add items may have deleted all garbage, and then no room is to be expected. */
+  #reportSweep(): void {
+    if (this.#context.data.budget.pressures.size === 0) return;
+    if (this.core.nextGarbage().length > 0) this.#sweeps.report(this.#littered);
+  }
+
   /** Each slice waits for the commit of the last, so that followers get the deletions in slices too. */
   async #sweep(): Promise<void> {
     const { clock, local } = this.#context;
     const { leader, isCurrent } = this.#led;
+    // The report precedes the response to the deletion.
+    if (isCurrent()) this.#reportSweep();
     // A leader discards no key that has an uncommitted change, and none without its lease.
     for (;;) {
       const isSettled = await leader.settled();
       if (!isCurrent()) return;
       const keys = this.core.nextGarbage();
       if (!isSettled) await pause(clock, local.timing.checkMs);
-      else if (keys.length > 0) leader.step({ type: "discard", keys });
-      else break;
+      else if (keys.length === 0) break;
+      else {
+        this.#sweeps.report(this.#littered);
+        leader.step({ type: "discard", keys });
+      }
     }
+    this.#littered.clear();
     this.#isSweeping = false;
   }
 }

@@ -4,7 +4,7 @@ import { claimOf, claimWrite, isRevoked, NEW_TOKEN } from "./claims.ts";
 import { isNamed } from "../replica/deduplication.ts";
 import { current, evaluate, grows, type Now, type Outcome, pageOf } from "./evaluate.ts";
 import { KeyQueues } from "./key_queues.ts";
-import { CLAIMS, isGrouped, serviceNamespaceOf } from "../keys.ts";
+import { CLAIMS, isCollectionKey, isGrouped, serviceNamespaceOf } from "../keys.ts";
 import type { LogTail } from "./log_tail.ts";
 import {
   ABSENT,
@@ -77,7 +77,7 @@ export interface ExecutorOptions<Caller> {
 export class Executor<Caller> {
   readonly queues: KeyQueues<ClientRequest<Caller>> = new KeyQueues();
   readonly hits: PendingHits;
-  /** By namespace. Until its key has one, a `call` or `query` is refused as busy. */
+  /** By namespace. Until its key has one, a `call` or `query` is refused. */
   readonly procedures: Map<string, Procedure> = new Map();
   policies: PolicyCheck | undefined;
   /** From then on leader-only writes wait for their commit too, or the successor might lack them. */
@@ -88,8 +88,8 @@ export class Executor<Caller> {
   readonly #respond: ExecutorOptions<Caller>["respond"];
   /** Until this position is committed, earlier leaders may have committed more than is known. */
   readonly #readyIndex: number;
-  /** The last change of a procedure, which queries may reveal. */
-  #lastCallIndex = 0;
+  /** No later change is a procedure's. Results may reveal it. */
+  #lastCallIndex: number;
 
   constructor(options: ExecutorOptions<Caller>) {
     this.#options = options;
@@ -97,6 +97,7 @@ export class Executor<Caller> {
     this.hits = new PendingHits(options.tail, options.limits.usage);
     this.#order = options.tail.replica.followers!.writeOrder;
     this.#respond = options.respond;
+    this.#lastCallIndex = options.firstIndex - 1;
     this.#readyIndex = options.tail.replica.followers!.firstIndex ??= options.firstIndex;
   }
 
@@ -123,10 +124,11 @@ export class Executor<Caller> {
     if (type === "unclaim") return this.#unclaim(input, now);
     if (type === "call" || type === "query") {
       const procedure = this.procedureOf(key);
-      if (procedure === undefined) return this.#refuseUntilReady(caller);
+      if (procedure === undefined) return this.#refuseUntilLoaded(input);
       if (type === "query") {
         const result = done(procedure.query(input.operation, now));
-        return this.#respondToRead(caller, result, this.#uncommitted(this.#revealedIndex(key)));
+        const index = procedure.dependencies?.lastChangeOf(key) ?? this.#revealedIndex(key);
+        return this.#respondToRead(caller, result, this.#uncommitted(index));
       }
     }
     if (request === undefined) return this.#respond(caller, REFUSED.unsupported, 0);
@@ -237,6 +239,13 @@ export class Executor<Caller> {
     this.#respond(caller, hasDiskFailed ? REFUSED.diskFailed : REFUSED.busy, 0);
   }
 
+  /** Only collections are loaded and read without a commit. */
+  #refuseUntilLoaded({ operation: { type, key }, caller }: ClientRequest<Caller>): void {
+    const needsCommit = type === "call" || !isCollectionKey(key);
+    const isStuck = needsCommit && this.#options.limits.hasDiskFailed;
+    this.#respond(caller, isStuck ? REFUSED.diskFailed : REFUSED.loading, 0);
+  }
+
   /** Responds with the key's value, with `done` to the owner of the claim, or as absent to a caller that should ask again. */
   #claim(input: ClientRequest<Caller>, now: Now): void {
     const { operation: { key, text: owner, argument, ttlMs }, caller, receivedMs } = input;
@@ -288,7 +297,9 @@ export class Executor<Caller> {
     const needsBudget = argument === NEEDS_BUDGET || full === REFUSED.busy;
     const refusal = limits.hasDiskFailed
       ? REFUSED.diskFailed
-      : (full && needsBudget && procedure.grows(operation) ? full : undefined) ??
+      : (full && needsBudget && procedure.grows(operation)
+        ? (procedure.expectsRoom?.(operation) ? REFUSED.busy : full)
+        : undefined) ??
         limits.refuseChange(text?.length ?? 0, request);
     if (refusal !== undefined) {
       procedure.refused?.(operation);

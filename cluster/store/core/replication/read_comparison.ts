@@ -10,8 +10,10 @@
  */
 import type { Mark } from "../change.ts";
 import { type Now, pageOf } from "../leader/evaluate.ts";
+import { isCollectionKey } from "../keys.ts";
 import type { LogTail } from "../leader/log_tail.ts";
-import { type Operation, REFUSED, type Result } from "../operation.ts";
+import { done, type Operation, REFUSED, type Result } from "../operation.ts";
+import type { Procedure } from "../procedure.ts";
 import type { Replica } from "../replica/replica.ts";
 import { findFork, type LeaderHistory, sharedIndexOf } from "./timelines.ts";
 
@@ -56,12 +58,14 @@ export function containsCommit({ log }: Replica, { position, epoch }: Mark): boo
  * would need a commit, and so does every write.
  *
  * @param followerKeys The keys of the followers' reports.
+ * @param procedure That of the operation's key, if it is loaded.
  */
 export function readCompared(
   tail: LogTail,
   followerKeys: ReadonlySet<string>,
   operation: Operation,
-  now: Pick<Now, "expiryMs">,
+  now: Now,
+  procedure: Procedure | undefined,
 ): Result {
   const { replica, replica: { entries } } = tail;
   const { type, key } = operation;
@@ -69,6 +73,13 @@ export function readCompared(
     const value = entries.get(key);
     const isCertain = !followerKeys.has(key) && tail.pendingIndex(key) === 0;
     return isCertain && value.expiresAtMs > now.expiryMs ? value : REFUSED.diskFailed;
+  }
+  if (type === "query" && isCollectionKey(key)) {
+    if (procedure === undefined) return REFUSED.loading;
+    const dependencies = procedure.dependencies!;
+    const isCertain = dependencies.lastChangeOf(key) <= replica.log.commitIndex &&
+      !dependencies.isAffectedBy(key, followerKeys) && entries.peek(key).expiresAtMs > now.expiryMs;
+    return isCertain ? done(procedure.query(operation, now)) : REFUSED.diskFailed;
   }
   if (type !== "scan" || replica.hasDirtyKeys(key)) return REFUSED.diskFailed;
   if (followerKeys.values().some((one) => one.startsWith(key))) return REFUSED.diskFailed;
