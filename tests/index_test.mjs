@@ -140,6 +140,7 @@ import "../cluster/services/collections/api/availability_test.ts";
 import "../cluster/services/collections/api/collections_test.ts";
 import "../cluster/services/collections/core/partition_test.ts";
 import "../cluster/services/collections/core/tails_test.ts";
+import "../cluster/services/collections/core/uncommitted_test.ts";
 import "../cluster/services/jobs/api/acquire_test.ts";
 import "../cluster/services/jobs/api/concurrency_test.ts";
 import "../cluster/services/jobs/api/coordinator_test.ts";

@@ -4,6 +4,11 @@
  *
  * @module
  */
+import {
+  changeCollections,
+  readCollections,
+  writeCollections,
+} from "./collections/availability.ts";
 import type { ClusterOptions } from "../../cluster/options.ts";
 import { type Process, TIMES } from "./process.ts";
 import { EVICT_AFTER_MS, KEYS, ProgressChecks, STORE, Violation } from "./progress_checks.ts";
@@ -145,28 +150,44 @@ export class LastingFaults implements Workload {
     );
   }
 
-  /** Crashes one of two data members. Keys without an uncommitted change must stay readable. */
+  /** Crashes one of two data members. Keys, lists and sets without an uncommitted change must stay readable. */
   async #fallBelowMinReplicas(): Promise<void> {
     const world = this.#world;
     const holders = this.#checks.all.filter(({ cluster }) => cluster.self.weight > 0);
     const [victim, survivor] = [0, 1].map(() => holders.splice(world.int(holders.length), 1)[0]!);
     await Promise.all(holders.map(({ cluster }) => cluster.updateSelf({ weight: 0 })));
     await this.#checks.settle("with two members that hold data");
+    await Promise.all(
+      [STORE, "pending", "interrupted"].flatMap((name) =>
+        KEYS.map((key) => writeCollections(survivor!.cluster, name, key))
+      ),
+    );
     await this.#checks.sleep(leaseMs);
+    // A new leader may inherit some of these changes, and cannot commit them.
+    void Promise.allSettled(
+      KEYS.flatMap((key) => changeCollections(victim!.cluster, "interrupted", key)),
+    );
+    await this.#checks.sleep(20 * world.random());
     world.report(`kills ${victim!.name}`);
     world.kill(victim!);
     let acknowledged = 0;
     const pending = survivor!.cluster.store("pending");
     for (const key of KEYS) {
-      pending.set(key, 1).then(() => acknowledged++, () => {});
+      const changes = changeCollections(survivor!.cluster, "pending", key);
+      for (const write of [pending.set(key, 1), ...changes]) {
+        write.then(() => acknowledged++, () => {});
+      }
     }
     await this.#checks.sleep(4 * leaseMs);
     // On every member, since the survivor's own reads wait behind its writes.
     const reads = this.#checks.all.flatMap(({ cluster }) =>
-      KEYS.map((key) => cluster.store("pending").get(key))
+      KEYS.flatMap((key) => [
+        cluster.store("pending").get(key).then((value) => value === undefined),
+        ...readCollections(cluster, "pending", key),
+      ])
     );
     for (const read of reads) {
-      read.then((value) => acknowledged += Number(value !== undefined), () => {});
+      read.then((isUnchanged) => acknowledged += Number(!isUnchanged), () => {});
     }
     await this.#checks.call(
       this.#checks.all,
@@ -175,6 +196,9 @@ export class LastingFaults implements Workload {
       async ({ cluster }, key) => {
         const value = await cluster.store(STORE).get(key);
         if (value !== key) world.fail(`${key} reads as ${value} below minReplicas`);
+        if ((await Promise.all(readCollections(cluster, STORE, key))).includes(false)) {
+          world.fail(`a list or set of ${key} has changed below minReplicas`);
+        }
       },
     );
     if (acknowledged > 0) throw new Violation("a write takes effect below minReplicas");

@@ -22,8 +22,8 @@ export const scenario: Scenario = {
       ]),
       bug("items-not-loaded", "A new leader indexes no item of a large collection.", [
         PARTITION,
-        "if (item === undefined) continue;",
-        "if (item?.name !== '0') continue;",
+        "if (pending.size > 0 && pending.has(key)) continue;",
+        "if (item.name !== '0') continue;",
       ]),
       bug("expired-items-return", "A large collection keeps its index when its header goes.", [
         PARTITION,

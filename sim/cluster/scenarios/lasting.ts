@@ -60,6 +60,21 @@ const bugs: readonly ClusterBug[] = [
     "this.#respondToRead(caller, value, this.#tail.pendingIndex(key));",
     "this.#respondToRead(caller, value, 0);",
   ]),
+  bug("load-waits-for-commit", "A new leader loads no list before it commits.", "no progress", [
+    "cluster/services/collections/engine/serve.ts",
+    "loadsUncommitted: true,",
+    "",
+  ]),
+  bug("lists-wait-for-others", "A list's read waits for the calls of all keys.", "no progress", [
+    "cluster/services/collections/engine/serve.ts",
+    "dependencies: core,",
+    "",
+  ]),
+  bug("items-read-uncommitted", "A large list's read shows uncommitted items.", "takes effect", [
+    "cluster/services/collections/core/partition.ts",
+    "this.#bodies.get(key)?.lastChangeIndex ?? 0",
+    "0",
+  ]),
 ];
 
 /** Clients of a store, first under random faults, then under a partial failure that lasts. */
