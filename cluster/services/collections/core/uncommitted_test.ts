@@ -44,14 +44,14 @@ function commandOf(key, type, count, from) {
 }
 
 describe("collections with uncommitted changes", () => {
-  it("are loaded as at the end of the log, and wait for their own changes only", () => {
+  it("are loaded as at the end of the log, and wait for their own changes only", async () => {
     const step = fc.tuple(
       fc.constantFrom("add", "add", "add", "remove", "delete", "sweep", "commit", "failOver"),
       fc.constantFrom(...KEYS),
       fc.constantFrom(1, 2, 40, 300, 600),
       fc.nat(3),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 30, size: "max" }), (steps) => {
         const stalled = new StalledPartition(), model = new TestPartition();
         const changes = new Map(), { log } = stalled.replica;
