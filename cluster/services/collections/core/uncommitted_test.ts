@@ -111,6 +111,7 @@ describe("collections with uncommitted changes", () => {
       [[], [garbage], others, [LIST], [items[299]]].map((keys) => read(LIST, keys)),
       ["100", "100", "100", "diskFailed", "diskFailed"],
     );
+    assertEquals(read(`${LIST}2`, []), "40");
     assertEquals([read(SET, others), read(SET, [SET])], ["0", "diskFailed"]);
     partition.run(`${LIST}2`, { type: "drop", count: 1 });
     partition.nowMs += 5;
