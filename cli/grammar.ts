@@ -35,6 +35,8 @@ export const OPTIONS: Readonly<Record<string, Option>> = {
   drain: { value: "NAME", help: "as if this member were drained; may be repeated" },
   add: { value: "NAME[@ZONE]", help: "as if this member joined; may be repeated" },
   prefix: { value: "TEXT", help: "only names or keys that begin with this" },
+  only: { value: "KEY", help: "only this key" },
+  type: { value: "WHICH", help: "store, lists or sets, if several have the name" },
   limit: { value: "N", help: "at most this many" },
   all: { help: "every failed task of the queue" },
   partial: { help: "use what precedes the damage in a damaged file" },
@@ -99,14 +101,14 @@ const DEFINITIONS = {
     options: ["prefix", ...SECRET_OPTIONS],
   },
   get: {
-    help: "print a value",
+    help: "print a value, or the items of a list or set",
     argument: "STORE KEY",
-    options: [...SECRET_OPTIONS],
+    options: ["type", "limit", ...SECRET_OPTIONS],
   },
   keys: {
-    help: "list a store's keys",
+    help: "list the keys of a store, or of the lists or sets of a name",
     argument: "STORE",
-    options: ["prefix", "limit", ...SECRET_OPTIONS],
+    options: ["type", "prefix", "limit", ...SECRET_OPTIONS],
   },
   objects: {
     help: "list the objects of a kind that are live or stored",
@@ -114,9 +116,9 @@ const DEFINITIONS = {
     options: ["prefix", "limit", ...SECRET_OPTIONS],
   },
   clear: {
-    help: "delete all data under a name; types: store, lists, sets, queue, bullmq, kind",
+    help: "delete the data under a name; types: store, lists, sets, queue, bullmq, kind",
     argument: "TYPE NAME",
-    options: ["yes", ...SECRET_OPTIONS],
+    options: ["only", "prefix", "yes", ...SECRET_OPTIONS],
   },
   plan: {
     help: "show what would move, and move nothing",

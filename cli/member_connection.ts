@@ -25,6 +25,7 @@ const DIAL_TIMEOUT_MS = 10_000;
 const CHANGES: readonly CommandRequest["type"][] = [
   "admin",
   "clear",
+  "clearKeys",
   "runJob",
   "retryTask",
   "removeTask",

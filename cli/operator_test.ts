@@ -128,14 +128,13 @@ describe("the operator's commands", needs("net", "read", "write", "run", "env", 
       assert(!text.includes("\x01") && !text.includes("\\u0001"), path);
     }
 
-    await sets(cluster, "online").add("k", ["a"]);
-    const [got, listed, ofStore] = await Promise.all([
-      run(1, cluster, ["get", "online", "k"]),
-      run(1, cluster, ["keys", "online"]),
-      run(0, cluster, ["keys", "x", "--prefix", "absent"]),
+    const [ambiguous, ofStore, ofLists] = await Promise.all([
+      run(2, cluster, ["get", "x", "k"]),
+      run(0, cluster, ["get", "x", "k", "--type", "store"]),
+      run(0, cluster, ["keys", "x", "--type", "lists", "--prefix", "s"]),
     ]);
-    for (const { err } of [got, listed]) assertStringIncludes(err, '"online" names sets, and this');
-    assertEquals(ofStore.out, "");
+    assertStringIncludes(ambiguous.err, "add --type store or --type lists or --type sets");
+    assertEquals([ofStore.out, ofLists.out], ["1\n", "small\n"]);
 
     const [cleared, missing] = await Promise.all([
       run(0, cluster, ["clear", "lists", "x", "--yes"]),
@@ -152,6 +151,65 @@ describe("the operator's commands", needs("net", "read", "write", "run", "env", 
     assertEquals([await set.size("k"), await cluster.store("x").get("k")], [0, 1]);
     // A policy is in use until the items of the large list have been swept.
     await run(0, cluster, ["policies", "drop", "lists", "x"]);
+  });
+
+  it("show the keys and items of lists and sets, over several pages", SLOW, async () => {
+    await using cluster = await join({ secret: "s" });
+    const [log, online] = [lists(cluster, "log"), sets(cluster, "online")];
+    const numbers = Array.from({ length: 2_500 }, (_, i) => i);
+    await log.push("numbers", numbers);
+    await log.push("odd", [{ text: ODD }, new Uint8Array(20)], { ttlMs: 3_600_000 });
+    for (const i of [1, 2, 3, 4, 5]) await log.push("large", [String(i).repeat(1_000_000)]);
+    await online.add("all", numbers.map(String), { score: 2 });
+    await online.add("all", [ODD], { score: 1 });
+    const lines = async (...args) => (await run(0, cluster, args)).out.split("\n").slice(0, -1);
+    const [keys, all, odd, large, rows, first, absent] = await Promise.all([
+      lines("keys", "log"),
+      lines("get", "log", "numbers", "--json"),
+      run(0, cluster, ["get", "log", "odd"]),
+      lines("get", "log", "large"),
+      lines("get", "online", "all", "--json"),
+      lines("get", "online", "all", "--limit", "2"),
+      run(1, cluster, ["get", "online", "none"]),
+    ]);
+    assertEquals(keys.sort(), ["large", "numbers", "odd"]);
+    assertEquals(all.map((line) => JSON.parse(line).item), numbers);
+    assertMatch(odd.out, /^{"text":"private\\u001b\[2J\\nline"}\nUint8Array\(20\) .*\n$/);
+    assertStringIncludes(odd.err, (await log.expiresAt("odd")).toISOString());
+    assertEquals(large.map((line) => line[1]).join(""), "12345");
+    assertEquals(rows.map((line) => JSON.parse(line)), await online.range("all"));
+    assertEquals(first, [`1 ${ESCAPED}`, "2 0"]);
+    assertStringIncludes(absent.err, 'the sets "online" have no key "none"');
+  });
+
+  it("clear one key or a prefix of a store, lists or sets", SLOW, async () => {
+    await using cluster = await join({ secret: "s" });
+    const handles = {
+      store: cluster.store("x"),
+      lists: lists(cluster, "x"),
+      sets: sets(cluster, "x"),
+    };
+    for (const key of ["a", "ab", "b:1", "b:2"]) {
+      await handles.store.set(key, 1);
+      await handles.lists.push(key, Array(100).fill(1));
+      await handles.sets.add(key, ["1"]);
+    }
+    const mistakes = [["--only"], ["--prefix", ""], ["--prefix", "a*"], ["--only=a", "--only=ab"]];
+    await Promise.all([
+      ...mistakes.map((rest) => run(2, cluster, ["clear", "store", "x", ...rest, "--yes"])),
+      run(2, cluster, ["clear", "queue", "x", "--prefix", "a", "--yes"]),
+    ]);
+    await Promise.all(
+      Object.entries(handles).map(async ([type, handle]) => {
+        const clear = async (...rest) =>
+          (await run(0, cluster, ["clear", type, "x", "--yes", ...rest])).out;
+        assertEquals(await clear("--only", "a"), `Deleted 1 key of the ${type} "x".\n`);
+        assertEquals(JSON.parse(await clear("--only", "a", "--json")).keys, 0);
+        assertEquals(JSON.parse(await clear("--prefix", "b:", "--json")).keys, 2);
+        const left = await Array.fromAsync(handle.list());
+        assertEquals(left.map((one) => type === "store" ? one[0] : one), ["ab"]);
+      }),
+    );
   });
 
   it("list and pause queues, and show, retry and remove failed tasks", SLOW, async () => {

@@ -96,7 +96,7 @@ export interface ClusterOptions extends MemberOptions {
    * below that level, so that an upgrade can be rolled back. A cluster that is already at a higher
    * level refuses the member with `otherSettings`.
    *
-   * @default {9}
+   * @default {10}
    */
   readonly maxProtocol?: number;
   /**

@@ -206,7 +206,7 @@ export function runsThroughClients(file: string): boolean {
     /^adapters\/(better-auth|nestjs-throttler|rate-limiter-flexible)_test/,
     /^adapters\/(calls|express-session|keyv|rate-limit|socket\.io|unstorage)_test/,
     /\/(jobs\/api\/(acquire|exclusive|if_available)|channels\/api\/channel|api\/collections)_test/,
-    /\/collections\/api\/availability_test/,
+    /\/collections\/api\/(availability|drain)_test/,
     /\/queues\/api\/(batches|controls|failures|full_member|keys|lookup|oversized|queue)_test/,
     /^cluster\/store\/(?!local_reads|processes|values)\w+_test/,
   ].some((pattern) => pattern.test(file));
@@ -221,7 +221,7 @@ export function isAcceptance(file: string): boolean {
     /\/member\/(backup\/backup|operator\/clear|handoff\/(durable|provide)|shutdown\/(successors|votes)|handles\/early_calls)_test/,
     /^cluster\/(cluster|http\/(api|streams)|member\/monitoring\/(metrics\/\w+|inventory\/inventory|status\/status))_test/,
     /(\/channels\/api\/(channel|faults)|\/api\/collections|\/queues\/api\/(?!postgres)\w+|^migrate\/migrate)_test/,
-    /\/collections\/api\/availability_test/,
+    /\/collections\/api\/(availability|drain)_test/,
     /\/(jobs\/api|objects\/tests)\/(?!cron|processes|servers)/,
     /^cluster\/store\/((?!processes|values)\w+|memory\/budget)_test/,
   ].some((pattern) => pattern.test(file));

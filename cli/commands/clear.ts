@@ -3,7 +3,8 @@
  *
  * @module
  */
-import { CLEAR_TARGETS, type ClearTarget } from "../requests.ts";
+import type { Selection } from "../../cluster/member/service.ts";
+import { CLEAR_TARGETS, type ClearTarget, KEYED_TYPES } from "../requests.ts";
 import type { Inventory } from "../../dashboard/core/inventory.ts";
 import { contentsOfKind } from "../../dashboard/core/inventory_words.ts";
 import { counted, size } from "../../dashboard/core/words.ts";
@@ -25,6 +26,7 @@ export async function clear(invocation: Invocation): Promise<Outcome> {
       `the type must be store, lists, sets, queue, bullmq or kind, not ${shown(word)}`,
     );
   }
+  const selection = selectionOf(invocation, target);
   const operator = await Operator.of(invocation, Infinity);
   const subject = `${target === "bullmq" ? "BullMQ queue" : target} ${shown(name)}`;
   const isPlural = target === "lists" || target === "sets";
@@ -42,11 +44,37 @@ export async function clear(invocation: Invocation): Promise<Outcome> {
   note([
     printable(`In ${operator.subject}, the ${subject} ${isPlural ? "have" : "has"} ${contents}.`),
   ]);
+  if (selection !== undefined) {
+    const which = "key" in selection
+      ? `the key ${shown(selection.key)}`
+      : `the keys that begin with ${shown(selection.prefix)}`;
+    await confirm(invocation, printable(`Delete ${which} permanently?`));
+    const keys = await operator.result<number>({ type: "clearKeys", target, name, ...selection });
+    if (invocation.has("json")) printJson({ cleared: target, name, keys });
+    else print([printable(`Deleted ${counted(keys, "key")} of the ${subject}.`)]);
+    return "done";
+  }
   await confirm(invocation, `Delete ${isPlural ? "their" : "its"} data permanently?`);
   await operator.result({ type: "clear", target, name });
   if (invocation.has("json")) printJson({ cleared: target, name });
   else print([printable(`Cleared the ${subject}.`)]);
   return "done";
+}
+
+/** A key is an option, since an argument from an unset variable would vanish and select everything. */
+function selectionOf(invocation: Invocation, target: ClearTarget): Selection | undefined {
+  const [keys, prefixes] = [invocation.all("only"), invocation.all("prefix")];
+  if (keys.length + prefixes.length === 0) return undefined;
+  if (!KEYED_TYPES.some((type) => type === target)) {
+    throw new Failure("usage", "--only and --prefix need the type store, lists or sets");
+  }
+  if (keys.length + prefixes.length > 1) {
+    throw new Failure("usage", "clear takes one --only or one --prefix");
+  }
+  if (prefixes[0]?.endsWith("*")) {
+    throw new Failure("usage", "--prefix ends in *, which is no wildcard: omit it");
+  }
+  return keys.length > 0 ? { key: keys[0]! } : { prefix: prefixes[0]! };
 }
 
 function contentsOf(inventory: Inventory, target: ClearTarget, name: string): string | undefined {

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { CLEAR_TARGETS, POLICY_TYPES } from "../requests.ts";
+import { CLEAR_TARGETS, KEYED_TYPES, POLICY_TYPES } from "../requests.ts";
 import { shown } from "../../kit/pure/words.ts";
 import { Failure, type Outcome } from "../failure.ts";
 import { COMMANDS, OPTIONS, PROGRAM } from "../grammar.ts";
@@ -76,6 +76,8 @@ async function candidates(
     ? `TYPE ${rest[0]?.toUpperCase()}`
     : name === "policies"
     ? `DROP OWNER ${rest[1]?.toUpperCase()}`
+    : name === "get" || name === "keys"
+    ? "KEYED"
     : SIGNATURES.get(name) ?? command?.argument;
   const names = async (
     list: "jobs" | "stores" | "lists" | "sets" | "kinds" | "queues" | "bullmqQueues",
@@ -93,6 +95,12 @@ async function candidates(
       return await names("bullmqQueues");
     case "TYPE":
       return CLEAR_TARGETS;
+    case "WHICH":
+      return KEYED_TYPES;
+    case "KEYED":
+      return [
+        ...new Set((await Promise.all([names("stores"), names("lists"), names("sets")])).flat()),
+      ];
     case "DROP":
       return ["drop"];
     case "OWNER":

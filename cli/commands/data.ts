@@ -5,6 +5,8 @@
  */
 import { inspect } from "node:util";
 import type { EncodedEntry } from "../../cluster/member/operator/protocol.ts";
+import type { Row } from "../../cluster/services/collections/core/commands.ts";
+import type { ItemsPage, ReadCollection } from "../../cluster/services/collections/operator.ts";
 import type { ObjectListing } from "../../cluster/services/objects/inventory.ts";
 import { MAX_LISTED } from "../../dashboard/core/inventory.ts";
 import { shown } from "../../kit/pure/words.ts";
@@ -12,16 +14,18 @@ import { decodeValue } from "../../cluster/store/values.ts";
 import { Failure, type Outcome } from "../failure.ts";
 import type { Invocation } from "../invocation.ts";
 import { Operator } from "../member_connection.ts";
+import { KEYED_TYPES, type KeyedType } from "../requests.ts";
 import { flushed, note, print, printable, printJson, table } from "../terminal.ts";
-import { inventoryOf, noteMissing } from "./inventory.ts";
+import { detailedInventory, noteMissing } from "./inventory.ts";
 
 /** `get STORE KEY`. */
 export async function get(invocation: Invocation): Promise<Outcome> {
   const [, store = "", key = ""] = invocation.words;
+  const type = await typeOfName(invocation, store);
+  if (type !== "store") return await printItems(invocation, { target: type, name: store, key });
   const operator = await Operator.of(invocation);
   const entry = await operator.result<EncodedEntry | undefined>({ type: "get", store, key });
   if (entry === undefined) {
-    await assertNoCollections(invocation, store);
     throw new Failure("failed", `the store ${shown(store)} has no key ${shown(key)}`);
   }
   const { text, expiresAtMs } = entry;
@@ -29,53 +33,93 @@ export async function get(invocation: Invocation): Promise<Outcome> {
     printJson({ store, key, value: JSON.parse(text), expiresAtMs: expiresAtMs ?? null });
     return "done";
   }
+  print(linesOfValue(text, 2));
+  noteExpiry(expiresAtMs);
+  return "done";
+}
+
+/** One item a line: a list's from the oldest on, and a set's from the lowest score on. */
+async function printItems(
+  invocation: Invocation,
+  which: Omit<ReadCollection, "type">,
+): Promise<Outcome> {
+  const operator = await Operator.of(invocation, Infinity), isJson = invocation.has("json");
+  const linesOf = (item: string | Row) =>
+    typeof item === "string"
+      ? isJson ? printable(`{"item":${item}}`) : linesOfValue(item, 0)
+      : printable(
+        isJson ? JSON.stringify({ item: item[0], score: item[1] }) : `${item[1]} ${item[0]}`,
+      );
+  let left = limitOf(invocation), last: ItemsPage | undefined;
+  for await (last of operator.results<ItemsPage>({ type: "collectionItems", ...which })) {
+    print(last.items.slice(0, left).flatMap(linesOf));
+    if ((left -= last.items.length) <= 0) break;
+    await flushed();
+  }
+  if (last === undefined) {
+    const { target, name, key } = which;
+    throw new Failure("failed", `the ${target} ${shown(name)} have no key ${shown(key)}`);
+  }
+  noteExpiry(last.expiresAtMs);
+  return "done";
+}
+
+/** @param indent 0 gives one line. */
+function linesOfValue(text: string, indent: number): readonly string[] {
   // Both escape the line breaks within strings.
   const lines = text.includes('"$bytes":')
     ? inspect(decodeValue(text), {
       depth: Infinity,
       maxArrayLength: Infinity,
       maxStringLength: Infinity,
+      ...(indent === 0 && { breakLength: Infinity, compact: true }),
     })
-    : JSON.stringify(JSON.parse(text), undefined, 2);
-  print(lines.split("\n").map(printable));
-  if (expiresAtMs !== undefined) {
-    note([`Expires at ${new Date(Math.min(expiresAtMs, 8.64e15)).toISOString()}.`]);
-  }
-  return "done";
+    : JSON.stringify(JSON.parse(text), undefined, indent);
+  return lines.split("\n").map(printable);
+}
+
+function noteExpiry(expiresAtMs: number | undefined): void {
+  if (expiresAtMs === undefined) return;
+  note([`Expires at ${new Date(Math.min(expiresAtMs, 8.64e15)).toISOString()}.`]);
+}
+
+function limitOf(invocation: Invocation): number {
+  return invocation.integer("limit", 1, Number.MAX_SAFE_INTEGER) ?? Infinity;
 }
 
 /** `keys STORE`: in no order, as they arrive. */
 export async function keys(invocation: Invocation): Promise<Outcome> {
-  const prefix = invocation.text("prefix") ?? "";
-  let left = invocation.integer("limit", 1, Number.MAX_SAFE_INTEGER) ?? Infinity;
+  const prefix = invocation.text("prefix") ?? "", name = invocation.argument;
+  let left = limitOf(invocation);
+  const target = await typeOfName(invocation, name);
   const operator = await Operator.of(invocation, Infinity);
   const lineOf = (key: string) => printable(invocation.has("json") ? JSON.stringify({ key }) : key);
-  let isEmpty = true;
-  for await (
-    const page of operator.results<string[]>({ type: "keys", store: invocation.argument, prefix })
-  ) {
-    isEmpty = false;
+  const request = target === "store"
+    ? { type: "keys", store: name, prefix } as const
+    : { type: "collectionKeys", target, name, prefix } as const;
+  for await (const page of operator.results<string[]>(request)) {
     print(page.slice(0, left).map(lineOf));
     if ((left -= page.length) <= 0) break;
     await flushed();
   }
-  if (isEmpty) await assertNoCollections(invocation, invocation.argument);
   return "done";
 }
 
-/** Explains an empty result for a name that only lists or sets have. */
-async function assertNoCollections(invocation: Invocation, name: string): Promise<void> {
-  const inventory = await inventoryOf(invocation, name).catch(() => undefined);
-  const has = (type: "stores" | "lists" | "sets") =>
-    inventory?.[type]?.some((row) => row.name === name);
-  const type = (["lists", "sets"] as const).find(has);
-  if (type === undefined || has("stores")) return;
-  throw new Failure(
-    "failed",
-    `${
-      shown(name)
-    } names ${type}, and this command reads only stores: use list() and range() of ${type}(client, name) from @ck/cluster/collections`,
+/** What `--type` says, or else the only type that has data under a name. A name without data is a store's. */
+async function typeOfName(invocation: Invocation, name: string): Promise<KeyedType> {
+  const word = invocation.text("type"), given = KEYED_TYPES.find((type) => type === word);
+  if (given !== undefined) return given;
+  if (word !== undefined) {
+    throw new Failure("usage", `--type must be store, lists or sets, not ${shown(word)}`);
+  }
+  const inventory = await detailedInventory(invocation, name);
+  const found = KEYED_TYPES.filter((type) =>
+    inventory[type === "store" ? "stores" : type]?.some((row) => row.name === name && row.bytes > 0)
   );
+  if (found.length === 0) noteMissing(inventory.missing);
+  if (found.length <= 1) return found[0] ?? "store";
+  const options = found.map((type) => `--type ${type}`).join(" or ");
+  throw new Failure("usage", `several types of data have the name ${shown(name)}: add ${options}`);
 }
 
 /** `objects KIND`: those that are live or have stored data. */

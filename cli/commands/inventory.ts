@@ -232,7 +232,7 @@ export async function stores(invocation: Invocation): Promise<Outcome> {
   return report(invocation, inventory, ["stores", "lists", "sets", "kinds", "memory"], tables, "");
 }
 
-async function detailedInventory(
+export async function detailedInventory(
   invocation: Invocation,
   prefix = invocation.text("prefix") ?? "",
 ): Promise<Inventory> {

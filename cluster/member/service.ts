@@ -40,6 +40,10 @@ export interface Service<Type extends string = string> {
   readonly clear?: Readonly<
     Record<string, (name: string, context: CommandContext) => Promise<void>>
   >;
+  /** The same for types of data that have keys. It resolves to the number of deleted keys. */
+  readonly clearKeys?: Readonly<
+    Record<string, (name: string, selection: Selection, context: CommandContext) => Promise<number>>
+  >;
   /** The operations of the HTTP API, by their paths in `ADMIN_OPERATIONS`. */
   readonly admin?: Readonly<
     Record<
@@ -87,6 +91,9 @@ export interface OperatorCommand {
   /** Yields the results. It declares the request that it expects. */
   run(request: { readonly type: string }, context: CommandContext): AsyncIterable<unknown>;
 }
+
+/** One key, or all that have a prefix. */
+export type Selection = { readonly key: string } | { readonly prefix: string };
 
 /** The member on which an operator's command runs. */
 export interface CommandContext {

@@ -52,6 +52,9 @@ const LEVELS = {
   requestOrder: 8,
   /** Idle policies are reclaimed, and a write names the declaration that its leader must have. */
   reclaimedPolicies: 8,
+
+  /** A list stores an id and the number of its oldest item, which `peek` and `drop({ through })` need. */
+  listIds: 10,
 } as const;
 
 /** The name of a feature. */

@@ -9,7 +9,7 @@ import { type Feature, hasFeature } from "./features.ts";
 import type { Profile, ProtocolRange, State } from "./state.ts";
 
 /** The highest protocol version of this release. */
-export const MAX_PROTOCOL = 9;
+export const MAX_PROTOCOL = 10;
 
 /** The lowest protocol version that this release speaks. State of an earlier one is migrated. */
 export const MIN_PROTOCOL = 9;

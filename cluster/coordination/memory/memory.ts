@@ -24,6 +24,8 @@ const MAX_START_MS = /* @__PURE__ */ Date.UTC(2200, 0, 1) - 1;
 
 /** A cluster in one process, in virtual time. */
 export interface MemoryCoordination extends Coordination {
+  /** The virtual wall time, which deadlines and schedules follow: milliseconds since 1970, as from `Date.now()`. */
+  now(): number;
   /** Lets virtual time pass, and waits for the hooks that run in it: each up to 250 ms of real time. */
   advance(ms: number): Promise<void>;
   /**
@@ -117,6 +119,7 @@ function inWorld(name: string, backend: Backend, world: MemoryWorld): MemoryCoor
     },
     holdForImport: (loading) => world.time.holdUntil(loading),
   }, {
+    now: () => world.wallMs,
     advance: async (ms: number) => await world.time.advance(duration(ms)),
     crash: (member: string) => world.crash(member),
     pause: (member: string, ms: number) => world.of(member).process.pause(duration(ms)),
@@ -162,6 +165,10 @@ class MemoryWorld {
     this.#startMs = startMs;
     this.#streams = new Streams(seed);
     this.#network = new SimNetwork(this.time, this.#streams.named("network"));
+  }
+
+  get wallMs(): number {
+    return this.#startMs + Math.floor(this.time.nowMs);
   }
 
   get addrs(): readonly string[] {

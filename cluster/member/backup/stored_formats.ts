@@ -56,10 +56,10 @@ export class StoredFormats {
   }
 
   portable(entry: BackupEntry): BackupEntry {
-    const [key, text] = entry;
-    // An earlier release would restore it as an entry of a store, but refuses an unknown group.
-    if (isCollectionKey(key)) return withKey(entry, COLLECTIONS + key);
+    const [key, text, ...deadline] = entry;
     const portable = this.#of(key)?.portable?.(key, text) ?? text;
+    // An earlier release would restore it as an entry of a store, but refuses an unknown group.
+    if (isCollectionKey(key)) return [COLLECTIONS + key, portable, ...deadline];
     return portable === text ? entry : [key, portable];
   }
 
@@ -89,11 +89,8 @@ export class StoredFormats {
 /** The entry that a restore writes for one of a backup. */
 export function restoredEntry(entry: BackupEntry): BackupEntry {
   const key = entry[0].startsWith(COLLECTIONS) ? entry[0].slice(COLLECTIONS.length) : "";
-  return isCollectionKey(key) ? withKey(entry, key) : entry;
-}
-
-function withKey([, ...rest]: BackupEntry, key: string): BackupEntry {
-  return [key, ...rest];
+  const [, ...rest] = entry;
+  return isCollectionKey(key) ? [key, ...rest] : entry;
 }
 
 function isOfService(key: string): boolean {

@@ -11,15 +11,17 @@ import { checkKey, checkName } from "../../store/caller/arguments.ts";
 import { restoring } from "../../store/caller/failures.ts";
 import { clearEntries, listEntries } from "../../store/caller/prefix_calls.ts";
 import { storeNamespace } from "../../store/core/keys.ts";
-import { operation, type Value } from "../../store/core/operation.ts";
+import { type Done, operation, type Value } from "../../store/core/operation.ts";
 import type { ClusterAdmin } from "../cluster_access.ts";
 import type { MemberRuntime } from "../member_runtime.ts";
 import { gatherInventory } from "../monitoring/inventory/gather.ts";
-import { type CommandContext, entriesOf } from "../service.ts";
+import { type CommandContext, entriesOf, type Selection } from "../service.ts";
 import { ADMIN_OPERATIONS, runAdminOperation } from "./admin_operations.ts";
 import type { EncodedEntry, OperatorRequest } from "./protocol.ts";
 
 const ACTION = "execute the command";
+
+type ClearRequest = OperatorRequest & { readonly type: "clear" | "clearKeys" };
 
 interface OperatorContext extends CommandContext {
   readonly cluster: ClusterAdmin;
@@ -63,7 +65,9 @@ export async function* execute(
       return;
     }
     case "clear":
-      return await clearAndLog(request, context);
+      return void await clearAndLog(request, context);
+    case "clearKeys":
+      return yield await clearAndLog(request, context);
     default:
       if (command !== undefined) return yield* command.run(request, context);
       throw new TypeError("The command is unknown: upgrade this member");
@@ -71,27 +75,46 @@ export async function* execute(
 }
 
 /** The start is logged, since a member that crashes meanwhile has deleted a part. */
-async function clearAndLog(
-  { target, name }: OperatorRequest & { readonly type: "clear" },
-  context: OperatorContext,
-): Promise<void> {
-  const { logger } = context.runtime;
-  const clearing = clear(target, name, context);
-  logger.warn("an operator is deleting data with the command clear", { target, name });
-  await clearing.catch((error) => {
-    logger.warn("the operator's command clear was refused or interrupted", { target, name, error });
+async function clearAndLog(request: ClearRequest, context: OperatorContext): Promise<unknown> {
+  const { logger } = context.runtime, { type, target, name } = request;
+  const clearing = clear(request, context);
+  // A key can be a session's id, which does not belong in a log.
+  const logged = { target, name, ...(type === "clearKeys" && { isPartial: true }) };
+  logger.warn("an operator is deleting data with the command clear", logged);
+  return await clearing.catch((error) => {
+    logger.warn("the operator's command clear was refused or interrupted", { ...logged, error });
     throw error;
   });
 }
 
-function clear(target: string, name: string, context: OperatorContext): Promise<unknown> {
-  const { runtime, signal } = context;
+function clear(request: ClearRequest, context: OperatorContext): Promise<unknown> {
+  const { runtime } = context, { target, name } = request;
   if (runtime.state.restore !== undefined) throw restoring(ACTION);
   checkKey(name);
-  if (target === "store") return clearEntries(runtime, namespaceFor(name), signal);
+  const selection = request.type === "clear" ? { prefix: "" } : request;
+  checkKey("key" in selection ? selection.key : selection.prefix);
+  const clearKeys = target === "store"
+    ? clearStore
+    : entriesOf(runtime.services, (service) => service.clearKeys).get(target);
+  if (clearKeys !== undefined) return clearKeys(name, selection, context);
   const clear = entriesOf(runtime.services, (service) => service.clear).get(target);
-  if (clear !== undefined) return clear(name, context);
+  if (clear !== undefined && request.type === "clear") return clear(name, context);
   throw new TypeError("The type of data is unknown: upgrade this member");
+}
+
+function clearStore(
+  name: string,
+  selection: Selection,
+  { cluster, runtime, signal }: OperatorContext,
+): Promise<number> {
+  const namespace = namespaceFor(name);
+  if ("prefix" in selection) return clearEntries(runtime, namespace + selection.prefix, signal);
+  return runtime.requests.run(
+    cluster.partition(selection.key),
+    operation("take", namespace + selection.key),
+    { signal },
+    (result) => Number((result as Done).result !== null),
+  );
 }
 
 /** A NUL in the name would reach other namespaces. */

@@ -4,6 +4,7 @@
  *
  * @module
  */
+import type { Selection } from "../service.ts";
 
 /** The name of its protocol. */
 export const OPERATOR_PROTOCOL = "operator";
@@ -14,6 +15,8 @@ export type OperatorRequest =
   | { readonly type: "get"; readonly store: string; readonly key: string }
   | { readonly type: "keys"; readonly store: string; readonly prefix: string }
   | { readonly type: "clear"; readonly target: string; readonly name: string }
+  /** It has a type of its own, since a member of the release before would clear everything. The result is a count. */
+  | ({ readonly type: "clearKeys"; readonly target: string; readonly name: string } & Selection)
   /** An operation of the HTTP API. */
   | { readonly type: "admin"; readonly path: string; readonly body: object };
 

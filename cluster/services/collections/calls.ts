@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { hasFeature } from "../../coordination/core/features.ts";
 import type { Endpoint } from "../../coordination/engine.ts";
 import type { ResultHandler, Served } from "../../store/caller/call.ts";
 import { STORE_POLICIES } from "../../store/caller/declarations.ts";
@@ -12,7 +13,7 @@ import { NO_SETTINGS, type WriteSettings } from "../../store/caller/operations.t
 import { namedRequest } from "../../store/core/replica/deduplication.ts";
 import { type Done, operation } from "../../store/core/operation.ts";
 import { HAS_PAGES, NEEDS_BUDGET } from "../../store/core/procedure.ts";
-import { type Command, isQuery, REMOVAL_PAGE } from "./core/commands.ts";
+import { type Command, encodeCommand, FAILURES, isQuery, REMOVAL_PAGE } from "./core/commands.ts";
 
 export const ACTION = "use a list or set";
 
@@ -20,6 +21,8 @@ export const COLLECTION_CALLS: Endpoint<CollectionCalls> = {
   name: "collections",
   methods: { run: "request" },
 };
+
+type Send = (type: "call" | "query", text: string, argument?: number) => Promise<string>;
 
 /** A query of a partition without data has no result, and nor has an add of no new item. */
 const resultOf = (served: Served): string => (served as Done).result ?? "";
@@ -68,30 +71,64 @@ export class CollectionCalls {
         request: id === undefined ? undefined : namedRequest(key, id, type),
         policy: adds ? components.find(STORE_POLICIES)?.all.get(store) : undefined,
       },
-      argument === HAS_PAGES ? this.#pagesHandler() : resultOf,
+      argument === HAS_PAGES
+        ? this.#pagesHandler()
+        : type === "peek"
+        ? this.#peekHandler()
+        : resultOf,
     );
   }
 
-  /** The call stays unfinished while its further pages run, so that later calls of its key wait. */
   #pagesHandler(): ResultHandler<string> {
+    const isFull = (result: string) => Number(result) === REMOVAL_PAGE;
+    return this.#continued(isFull, async (send, text) => {
+      for (let removed = REMOVAL_PAGE;;) {
+        const result = await send("call", text, HAS_PAGES);
+        if (Number.isNaN(Number(result))) return result;
+        removed += Number(result);
+        if (!isFull(result)) return String(removed);
+      }
+    });
+  }
+
+  #peekHandler(): ResultHandler<string> {
+    const handle = this.#continued((result) => result === FAILURES.noId, async (send, text) => {
+      for (;;) {
+        const failure = await send("call", encodeCommand({ type: "identify" }));
+        const result = failure || await send("query", text);
+        if (result !== FAILURES.noId) return result;
+      }
+    });
+    // A partition without data has no procedure that would check the level.
+    return (served, call) =>
+      handle(served, call) ||
+      (hasFeature(this.#context.state, "listIds") ? "" : FAILURES.upgradePending);
+  }
+
+  /** The call stays unfinished while `finish` sends further commands, so that later calls of its key wait. */
+  #continued(
+    isPartial: (result: string) => boolean,
+    finish: (send: Send, text: string) => Promise<string>,
+  ): ResultHandler<string> {
     let rest: Promise<ResultHandler<string>> | undefined;
     return (served, call) => {
       const first = resultOf(served);
-      if (Number(first) !== REMOVAL_PAGE) return first;
+      if (!isPartial(first)) return first;
       const { partition, operation: { key, text } } = call;
-      // A new leader may serve the first page again.
+      // A new leader may serve the first command again.
       call.nextHandler = rest ??= (async () => {
-        // A page that was retried after the call has failed could remove what later calls add.
+        // A command that was retried after the call has failed could remove what later calls add.
         const ended = new AbortController(), { signal } = ended;
         (call.onFinish ??= []).push(() => ended.abort());
-        let removed = REMOVAL_PAGE;
-        for (let result = first; Number(result) === REMOVAL_PAGE && !call.isFinished;) {
-          const page = operation("call", key, text, HAS_PAGES);
-          result = await this.#context.requests.run(partition, page, { signal }, resultOf);
-          if (Number.isNaN(Number(result))) return () => result;
-          removed += Number(result);
-        }
-        return () => String(removed);
+        const send: Send = (type, text, argument) =>
+          this.#context.requests.run(
+            partition,
+            operation(type, key, text, argument),
+            { signal },
+            resultOf,
+          );
+        const result = await finish(send, text!);
+        return () => result;
       })();
       return first;
     };

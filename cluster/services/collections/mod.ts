@@ -12,6 +12,8 @@ export type {
   IdOptions,
   ListRangeOptions,
   Lists,
+  Peeked,
+  PeekOptions,
   PrefixOptions,
   PushOptions,
   ScoreBounds,
@@ -19,5 +21,6 @@ export type {
   SetRangeOptions,
   Sets,
   TakeOptions,
+  ThroughOptions,
   TouchOptions,
 } from "./api/types.ts";

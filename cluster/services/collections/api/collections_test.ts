@@ -313,7 +313,7 @@ describe("lists and sets", () => {
     const { members: [a] } = await clusterOf("a");
     const [list, set] = [lists(a, "x"), sets(a, "x")], large = "x".repeat(1e6);
     for (const _ of range(5)) await list.push("k", [large]);
-    await assertRefused(list.range("k"), "tooLarge", "with 'limit'");
+    await assertRefused(list.range("k"), "tooLarge", "with a lower 'limit'");
     await assertRefused(list.push("k", range(5).map(() => large)), "tooLarge", "split them");
     await assertRefused(list.push("k", [large + large]), "tooLarge", 'the lists "x"');
     await assertRefused(set.add("k", names(10_001)), "tooLarge", "at most 10000");

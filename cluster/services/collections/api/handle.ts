@@ -42,7 +42,14 @@ export const SIGNAL: readonly string[] = ["signal"];
 export const NO_OPTIONS: Readonly<Record<never, never>> = Object.freeze({});
 
 /** For {@link EarlyCalls.wrap}. */
-const COMMON_METHODS = { size: 1, touch: 1, delete: 1, clear: 0, list: "scan" } as const;
+const COMMON_METHODS = {
+  size: 1,
+  expiresAt: 1,
+  touch: 1,
+  delete: 1,
+  clear: 0,
+  list: "scan",
+} as const;
 
 export function invalid(rule: string, value: unknown, Type: ErrorConstructor = TypeError): never {
   throw new Type(misuse(ACTION, rule, shown(value)));
@@ -95,6 +102,11 @@ function checkedTtlMs(ttlMs: unknown): number | undefined {
     invalid("'ttlMs' must be above 0, or Infinity for no expiry", ttlMs, RangeError);
   }
   return ttlMs > MAX_TTL_MS ? 0 : Math.ceil(ttlMs);
+}
+
+function deadlineIn(result: string): Date | undefined {
+  const atMs = Number(result || Infinity);
+  return atMs === Infinity ? undefined : new Date(atMs);
 }
 
 /** Validates and sends the calls of one handle. */
@@ -193,7 +205,7 @@ export class Handle {
       { id, signal, isPaced },
     );
     const result = isPaced ? sent : host.isPaced ? context.pacer.pace(sent, signal) : sent;
-    return host.waiting(result.then((result) => decode(this.#checked(result))));
+    return host.waiting(result.then((result) => decode(this.#checked(result, command))));
   }
 
   /**
@@ -220,6 +232,10 @@ export class Handle {
       size: async (key, options = NO_OPTIONS) => {
         checkOptions(options, SIGNAL);
         return await this.run(key, { type: "size" }, options, Number);
+      },
+      expiresAt: async (key, options = NO_OPTIONS) => {
+        checkOptions(options, SIGNAL);
+        return await this.run(key, { type: "expiresAt" }, options, deadlineIn);
       },
       touch: async (key, options = NO_OPTIONS) => {
         checkOptions(options, ["ttlMs", "signal"]);
@@ -266,10 +282,19 @@ export class Handle {
     return headerKeyOf(this.#namespace, checkedName("'prefix'", prefix));
   }
 
-  #checked(result: string): string {
+  #checked(result: string, { type }: Command): string {
     if (result[0] !== "!") return result;
     if (result === FAILURES.tooLarge) {
-      throw this.#tooLarge("a result must fit 4 MiB: read it in pages, with 'limit'");
+      const drain = type === "slice" ? ", or drain it with peek() and drop({ through })" : "";
+      throw this.#tooLarge(
+        `a result must fit 4 MiB: read it in pages, with a lower 'limit'${drain}`,
+      );
+    }
+    if (result === FAILURES.upgradePending || result === FAILURES.malformed) {
+      throw new ClusterError(
+        "upgradePending",
+        `Cannot use ${this.subject} as this call needs protocol version 10: upgrade @ck/cluster on all members, and remove their 'maxProtocol'`,
+      );
     }
     throw new Error(
       `Cannot use ${this.subject} as the leader of the key has failed to run the call, which changed nothing: see that member's log`,

@@ -1,15 +1,27 @@
 import type { ClusterClient } from "../../../client/client.ts";
 import type { Cluster } from "../../../cluster.ts";
 import { LIST_PREFIX } from "../../../store/core/keys.ts";
+import { assertNoExtra } from "../../../store/selectors.ts";
 import { jsonRule } from "../../../store/value_limits.ts";
 import { decodeValue, encodeStored, MAX_VALUE_LENGTH } from "../../../store/values.ts";
+import { ACTION } from "../calls.ts";
 import { linesOf } from "../core/commands.ts";
-import { checkedCount, checkedItems, checkOptions, Handle, invalid, NO_OPTIONS } from "./handle.ts";
-import type { CollectionOptions, Lists } from "./types.ts";
+import {
+  checkedCount,
+  checkedItems,
+  checkedName,
+  checkOptions,
+  Handle,
+  invalid,
+  NO_OPTIONS,
+} from "./handle.ts";
+import type { CollectionOptions, IdOptions, Lists, ThroughOptions } from "./types.ts";
 
 const PUSH_OPTIONS = ["maxLength", "ttlMs", "id", "signal"];
 const RANGE_OPTIONS = ["start", "limit", "reverse", "signal"];
+const PEEK_OPTIONS = ["limit", "signal"];
 const ID_OPTIONS = ["id", "signal"];
+const THROUGH_OPTIONS = ["through", "id", "signal"];
 
 /**
  * The lists of one name, each under its own key. Every call is atomic and linearizable, and the calls
@@ -27,6 +39,10 @@ const ID_OPTIONS = ["id", "signal"];
  * assertEquals(await inbox.push("ada", ["a", "b", "c"], { maxLength: 2 }), 2);
  * assertEquals(await inbox.range("ada"), ["b", "c"]);
  * assertEquals(await inbox.shift("ada", 1), ["b"]);
+ *
+ * const { items, through } = await inbox.peek("ada", { limit: 100 });
+ * await inbox.push("ada", ["d"]);
+ * assertEquals([items, await inbox.drop("ada", { through })], [["c"], 1]);
  * ```
  *
  * @param host A member, or a client that has the secret.
@@ -76,11 +92,38 @@ export function lists<T = unknown>(
       } as const;
       return await handle.run(key, command, options, decode);
     },
-    async drop(key, count, options = NO_OPTIONS) {
+    async peek(key, options = NO_OPTIONS) {
+      checkOptions(options, PEEK_OPTIONS);
+      const { limit = Infinity } = options;
+      const command = { type: "peek", limit: checkedCount("limit", limit, 1) } as const;
+      return await handle.run(key, command, options, (result) => {
+        const [through] = linesOf(result, 1);
+        return Object.freeze({
+          items: decode(result.slice(through!.length + 1)),
+          through: through!,
+        });
+      });
+    },
+    async drop(key: string, what: number | ThroughOptions, options: IdOptions = NO_OPTIONS) {
       checkOptions(options, ID_OPTIONS);
-      const command = { type: "drop", count: checkedCount("count", count) } as const;
+      const command = typeof what === "object"
+        ? { type: "dropThrough", through: checkedThrough(what.through) } as const
+        : { type: "drop", count: checkedCount("count", what) } as const;
       return await handle.run(key, command, options, Number);
     },
   };
-  return handle.finish(methods, { push: 2, shift: 2, range: 1, drop: 2 }, ["push"]);
+  const all = handle.finish(methods, { push: 2, shift: 2, range: 1, peek: 1, drop: 2 }, ["push"]);
+  // A timeout and an early call look for the signal at one position.
+  const drop = async (key: string, what: number | ThroughOptions, ...extra: IdOptions[]) => {
+    if (typeof what !== "object") return await all.drop(key, what, ...extra);
+    checkOptions(what, THROUGH_OPTIONS);
+    assertNoExtra(ACTION, extra, "drop(key, { through, signal })");
+    const { through, ...options } = what;
+    return await all.drop(key, { through } as never, options);
+  };
+  return Object.freeze({ ...all, drop });
+}
+
+function checkedThrough(through: unknown): string {
+  return checkedName("'through', from the result of peek(),", through);
 }

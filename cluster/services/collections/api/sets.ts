@@ -18,6 +18,7 @@ import {
 import type { CollectionOptions, ScoreBounds, ScoredItem, Sets } from "./types.ts";
 
 const ADD_OPTIONS = ["score", "ttlMs", "id", "signal"];
+const SIZE_OPTIONS = ["min", "max", "signal"];
 const RANGE_OPTIONS = ["min", "max", "after", "limit", "reverse", "signal"];
 
 /**
@@ -62,6 +63,12 @@ export function sets(
   };
   const methods: Sets = {
     ...handle.commonMethods,
+    async size(key, options = NO_OPTIONS) {
+      checkOptions(options, SIZE_OPTIONS);
+      const bounds = boundsOf(options);
+      const type = (bounds.min ?? bounds.max) === undefined ? "size" : "count";
+      return await handle.run(key, { type, ...bounds }, options, Number);
+    },
     async add(key, items, options = NO_OPTIONS) {
       checkOptions(options, ADD_OPTIONS);
       const command = {

@@ -42,6 +42,8 @@ export interface PrefixOptions extends CallOptions {
 export interface Collections {
   /** Resolves to the number of items. */
   size(key: string, options?: CallOptions): Promise<number>;
+  /** Resolves to the deadline, or to `undefined` if the collection has none or does not exist. */
+  expiresAt(key: string, options?: CallOptions): Promise<Date | undefined>;
   /** Replaces the deadline, and resolves to whether the collection exists. */
   touch(key: string, options?: TouchOptions): Promise<boolean>;
   /** Resolves to whether the collection existed. */
@@ -68,6 +70,26 @@ export interface ListRangeOptions extends CallOptions {
   readonly reverse?: boolean | undefined;
 }
 
+/** Options of {@link Lists.peek}. */
+export interface PeekOptions extends CallOptions {
+  /** The most items to return. 1 or more. @default {Infinity} */
+  readonly limit?: number | undefined;
+}
+
+/** The result of {@link Lists.peek}. */
+export interface Peeked<T> {
+  /** The oldest items, oldest first. There are none only if the list is empty. */
+  readonly items: T[];
+  /** An opaque name of the last of them, for {@link Lists.drop}. */
+  readonly through: string;
+}
+
+/** What {@link Lists.drop} takes in place of a count. */
+export interface ThroughOptions extends IdOptions {
+  /** From the result of {@link Lists.peek}. `undefined` causes a `TypeError`. */
+  readonly through: string;
+}
+
 /** The lists of one name. An item is any value that a store takes. Frozen. */
 export interface Lists<T> extends Collections {
   /** Appends up to 10,000 items of 4 MiB in all, and resolves to the length. */
@@ -79,6 +101,19 @@ export interface Lists<T> extends Collections {
   shift(key: string, count: number, options?: IdOptions): Promise<T[]>;
   /** Resolves to items, oldest first. @throws {ClusterError} `tooLarge` if they exceed 4 MiB. */
   range(key: string, options?: ListRangeOptions): Promise<T[]>;
+  /**
+   * Resolves to the oldest items that fit 4 MiB, and at least one, without removing them.
+   *
+   * @throws {ClusterError} `upgradePending` below protocol level 10.
+   */
+  peek(key: string, options?: PeekOptions): Promise<Peeked<T>>;
+  /**
+   * Removes those items of a `peek` that are still there, and no later one. It resolves to their number.
+   * A `through` of another list or cluster, or from before a deletion or restore, removes nothing.
+   *
+   * @throws {ClusterError} `upgradePending` below protocol level 10.
+   */
+  drop(key: string, options: ThroughOptions): Promise<number>;
   /** Removes up to `count` of the oldest items, and resolves to their number. */
   drop(key: string, count: number, options?: IdOptions): Promise<number>;
 }
@@ -123,6 +158,8 @@ export interface TakeOptions extends IdOptions, Pick<ScoreBounds, "max"> {}
  * and then as `<` orders strings. Frozen.
  */
 export interface Sets extends Collections {
+  /** Resolves to the number of items, or of those with a score within the bounds. */
+  size(key: string, options?: ScoreBounds): Promise<number>;
   /** Adds up to 10,000 items or changes their scores, and resolves to how many were new. */
   add(key: string, items: readonly string[], options?: AddOptions): Promise<number>;
   /** Resolves to how many of up to 10,000 items were removed. */

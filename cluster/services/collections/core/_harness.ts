@@ -14,6 +14,7 @@ export class TestPartition {
   readonly replica = newReplica();
   nowMs = 1_000;
   isFull = false;
+  ids = { cluster: "cluster", count: 0, next: (): string => `id${++this.ids.count}` };
   core: Collections;
   tail;
 
@@ -30,7 +31,7 @@ export class TestPartition {
     const { replica } = this;
     const assignment = { epoch: replica.epoch + 1, inSync: ["a"], minInSync: 1 };
     this.tail = new TestLeader(replica, assignment, this.nowMs).core.tail;
-    this.core = new Collections(this.tail, () => {});
+    this.core = new Collections(this.tail, this.ids, () => {});
     for (const _ of this.core.load()) between();
   }
 

@@ -24,7 +24,7 @@ import { MAX_TTL_MS } from "../../../store/core/operation.ts";
 export const MAX_NAME_LENGTH = 1_024;
 /** Of one call. */
 export const MAX_CALL_ITEMS = 10_000;
-/** Of a command's text, and of the result of a `range`. */
+/** Of a command's text, and of the result of a `range` or `peek`. */
 export const MAX_TEXT_LENGTH: number = 4 * 1024 * 1024;
 /** Of the result of a `shift` or `take`, unless it has only one item. */
 export const MAX_TAKEN_BYTES: number = 1024 * 1024;
@@ -34,7 +34,15 @@ export const ITEM_OVERHEAD = 32;
 export const REMOVAL_PAGE = 4_096;
 
 /** The results that are errors. No JSON begins like them. */
-export const FAILURES = { tooLarge: "!tooLarge", malformed: "!malformed", bug: "!bug" } as const;
+export const FAILURES = {
+  tooLarge: "!tooLarge",
+  /** A leader of the release before also gives it for a command that it does not know. */
+  malformed: "!malformed",
+  bug: "!bug",
+  upgradePending: "!upgradePending",
+  /** Of a `peek` at a list that needs an `identify` first. */
+  noId: "!noId",
+} as const;
 
 /** An item of a set. Sets are ordered by score, and then by item. */
 export type Row = readonly [item: string, score: number];
@@ -57,7 +65,7 @@ interface Paged {
 
 /** The commands of both kinds. */
 export type CommonCommand =
-  | { readonly type: "size" | "delete" }
+  | { readonly type: "size" | "delete" | "expiresAt" }
   | ({ readonly type: "touch" } & Expiring);
 
 export type ListCommand =
@@ -67,12 +75,17 @@ export type ListCommand =
     readonly maxLength?: number | undefined;
   } & Expiring)
   | { readonly type: "shift" | "drop"; readonly count: number }
+  /** Its result is a `through`, and then the items, one a line. */
+  | { readonly type: "peek"; readonly limit: number }
+  | { readonly type: "dropThrough"; readonly through: string }
+  /** Gives an id to a list that was stored without one. */
+  | { readonly type: "identify" }
   | ({ readonly type: "slice"; readonly start: number } & Paged);
 
 export type SetCommand =
   | ({ readonly type: "add"; readonly items: readonly string[]; readonly score: number } & Expiring)
   | { readonly type: "remove"; readonly items: readonly string[] }
-  | ({ readonly type: "removeRange" } & Bounds)
+  | ({ readonly type: "removeRange" | "count" } & Bounds)
   | { readonly type: "score"; readonly item: string }
   | ({ readonly type: "range"; readonly after?: Row | undefined } & Bounds & Paged)
   | ({ readonly type: "take"; readonly count: number } & Pick<Bounds, "max">);
@@ -88,19 +101,24 @@ const SHAPES = /* @__PURE__ */ (() => {
   const min = optional(score), max = min;
   const paged = { limit: optional(count), reverse: optional(flag) };
   const items = listOf(name, MAX_CALL_ITEMS);
-  const common = { size: record({}), delete: record({}), touch: record({ ttlMs }) };
+  const bare = record({});
+  const common = { size: bare, delete: bare, expiresAt: bare, touch: record({ ttlMs }) };
   const of = <C extends Command>(own: Record<C["type"], Shape>) =>
     new Map<unknown, Shape>(Object.entries({ ...common, ...own }));
   return {
     list: of<Exclude<ListCommand, { type: "push" }>>({
       shift: record({ count }),
       drop: record({ count }),
+      peek: record({ limit: count }),
+      dropThrough: record({ through: name }),
+      identify: bare,
       slice: record({ start: count, ...paged }),
     }),
     set: of<Exclude<SetCommand, { type: "score" }>>({
       add: record({ items, score, ttlMs }),
       remove: record({ items }),
       removeRange: record({ min, max }),
+      count: record({ min, max }),
       range: record({ after: optional(tuple(name, score)), min, max, ...paged }),
       take: record({ count, max }),
     }),
@@ -109,7 +127,13 @@ const SHAPES = /* @__PURE__ */ (() => {
 
 /** Whether a command changes nothing. */
 export function isQuery(type: Command["type"]): boolean {
-  return type === "size" || type === "slice" || type === "score" || type === "range";
+  return type === "size" || type === "slice" || type === "score" || type === "range" ||
+    type === "peek" || type === "count" || type === "expiresAt";
+}
+
+/** Whether a command works only at a protocol level whose lists have ids. */
+export function needsListIds(type: Command["type"]): boolean {
+  return type === "peek" || type === "dropThrough" || type === "identify";
 }
 
 export function encodeCommand(command: Command): string {

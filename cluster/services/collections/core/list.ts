@@ -5,6 +5,7 @@
  */
 import { blankOf } from "../../../../kit/pure/blank.ts";
 import { assert } from "../../../../kit/pure/assert.ts";
+import { crc32 } from "../../../../kit/pure/crc32.ts";
 import { utf8Length } from "../../../../kit/pure/utf8_length.ts";
 import type { Write } from "../../../store/core/change.ts";
 import { Body, type BodyPlace, type Collection, type Inline } from "./collection.ts";
@@ -14,16 +15,33 @@ import {
   type ListCommand,
   MAX_TAKEN_BYTES,
   MAX_TEXT_LENGTH,
+  needsListIds,
 } from "./commands.ts";
-import type { BodyRef } from "./records.ts";
+import { type BodyRef, hasBody } from "./records.ts";
 
 /** A command that drops more items moves the head past them, and leaves them as garbage. */
 const MAX_DELETED_ITEMS = 256;
 /** The header stays JSON, although it is split without being parsed. */
 const SEPARATOR = ",\n";
+/** No item begins with a line break. */
+const ID_START = '\n"';
+/** How much of an item goes into a `through`. */
+const FINGERPRINT_LENGTH = 1_024;
+
+/** Gives lists their ids. */
+export interface ListIds {
+  /** The cluster's id, or `undefined` while its protocol level has no ids of lists. */
+  readonly cluster: string | undefined;
+  /** Returns an id that no list has had. It has no spaces or quotes. */
+  next(): string;
+}
 
 /** Items are encoded values. */
 export interface List extends Collection {
+  readonly id: string | undefined;
+  /** The number of the oldest item. While the list has an id, no item's number changes or returns. */
+  readonly firstNumber: number;
+  identify(id: string): void;
   /** Counts from the oldest item. `null` only if the files that it was salvaged from lacked it. */
   at(index: number): string | null;
   append(items: readonly string[], writes: Write[]): void;
@@ -33,10 +51,19 @@ export interface List extends Collection {
 /** A small list. */
 export class InlineList implements List, Inline {
   static readonly blank: object = /* @__PURE__ */ blankOf(this, null);
+  id: string | undefined;
+  firstNumber: number = 0;
   #items: readonly string[];
 
   constructor(header: string | null) {
-    this.#items = header === null ? [] : header.slice(1, -1).split(SEPARATOR);
+    let start = 1;
+    if (header?.startsWith(ID_START, 1)) {
+      const space = header.indexOf(" "), end = header.indexOf(SEPARATOR, space);
+      this.id = header.slice(1 + ID_START.length, space);
+      this.firstNumber = Number(header.slice(space + 1, end - 1));
+      start = end + SEPARATOR.length;
+    }
+    this.#items = header === null ? [] : header.slice(start, -1).split(SEPARATOR);
   }
 
   get size(): number {
@@ -44,7 +71,14 @@ export class InlineList implements List, Inline {
   }
 
   get header(): string {
-    return `[${this.#items.join(SEPARATOR)}]`;
+    const id = this.id === undefined
+      ? ""
+      : `${ID_START}${this.id} ${this.firstNumber}"${SEPARATOR}`;
+    return `[${id}${this.#items.join(SEPARATOR)}]`;
+  }
+
+  identify(id: string): void {
+    this.id = id;
   }
 
   at(index: number): string {
@@ -57,10 +91,12 @@ export class InlineList implements List, Inline {
 
   dropOldest(count: number): void {
     this.#items = this.#items.slice(count);
+    if (this.id !== undefined) this.firstNumber += count;
   }
 
   moveTo(place: BodyPlace, writes: Write[]): ListBody {
-    const body = new ListBody(place);
+    const body = new ListBody(place, this.firstNumber);
+    if (this.id !== undefined) body.identify(this.id);
     body.append(this.#items, writes);
     return body;
   }
@@ -68,12 +104,26 @@ export class InlineList implements List, Inline {
 
 /** A large list. Its items have consecutive sequence numbers, so its ends are all that a leader keeps. */
 export class ListBody extends Body implements List {
-  header: string = JSON.stringify({ body: this.number } satisfies BodyRef);
+  #ref: BodyRef = { body: this.number };
+  header: string = JSON.stringify(this.#ref);
   /** The garbage begins here, and ends at `#garbageEnd`. */
   #first = 0;
   #garbageEnd = 0;
-  #head = 0;
-  #end = 0;
+  #head: number;
+  #end: number;
+
+  constructor(place: BodyPlace, firstNumber: number = 0) {
+    super(place);
+    this.#head = this.#end = firstNumber;
+  }
+
+  get id(): string | undefined {
+    return this.#ref.id;
+  }
+
+  get firstNumber(): number {
+    return this.#head;
+  }
 
   get size(): number {
     return this.#end - this.#head;
@@ -91,11 +141,15 @@ export class ListBody extends Body implements List {
   }
 
   adopt(header: string): void {
-    const { head = 0 } = JSON.parse(header) as BodyRef;
+    const { head = 0 } = this.#ref = JSON.parse(header) as BodyRef;
     this.header = header;
     if (this.size === 0) this.#head = head;
     this.#end = Math.max(this.#end, head);
     if (this.#head < head) this.#skipTo(head);
+  }
+
+  identify(id: string): void {
+    this.#update({ id });
   }
 
   takeGarbage(): readonly string[] {
@@ -118,7 +172,7 @@ export class ListBody extends Body implements List {
     // A load takes the lowest item for the head, unless the header names a later one.
     if (count > MAX_DELETED_ITEMS || this.#isHeadNamed) {
       this.#skipTo(this.#head + count);
-      this.header = JSON.stringify({ body: this.number, head: this.#head } satisfies BodyRef);
+      this.#update({ head: this.#head });
     } else for (let i = 0; i < count; i++) writes.push([this.#keyOf(this.#head++), null]);
   }
 
@@ -126,6 +180,11 @@ export class ListBody extends Body implements List {
   get #isHeadNamed(): boolean {
     return this.#garbageEnd === this.#head && this.#head > 0 &&
       this.read(this.#keyOf(this.#head - 1)) !== null;
+  }
+
+  #update(change: Partial<BodyRef>): void {
+    this.#ref = { ...this.#ref, ...change };
+    this.header = JSON.stringify(this.#ref);
   }
 
   #skipTo(head: number): void {
@@ -139,10 +198,31 @@ export class ListBody extends Body implements List {
 }
 
 /** Returns the command's result. */
-export function executeOnList(list: List, command: ListCommand, writes: Write[]): string {
-  const { size } = list;
+export function executeOnList(
+  list: List,
+  command: ListCommand,
+  ids: ListIds,
+  writes: Write[],
+): string {
+  const { size } = list, { cluster } = ids;
+  if (cluster === undefined && needsListIds(command.type)) return FAILURES.upgradePending;
   switch (command.type) {
+    case "identify":
+      if (list.id === undefined && size > 0) list.identify(ids.next());
+      return "";
+    case "peek":
+      if (size === 0) return "";
+      return list.id === undefined ? FAILURES.noId : peek(list, command.limit, cluster!);
+    case "dropThrough": {
+      const index = parseInt(command.through, 10) - list.firstNumber;
+      const isMatch = list.id !== undefined && index >= 0 && index < size &&
+        command.through === throughOf(list, index, cluster!);
+      if (isMatch) list.dropOldest(index + 1, writes);
+      return String(size - list.size);
+    }
     case "push": {
+      // A full member must not grow, so only a new list gets an id here.
+      if (size === 0 && cluster !== undefined) list.identify(ids.next());
       const { items, maxLength = Infinity } = command;
       const kept = items.length > maxLength ? items.slice(items.length - maxLength) : items;
       list.dropOldest(Math.max(0, size + kept.length - maxLength), writes);
@@ -176,6 +256,35 @@ export function executeOnList(list: List, command: ListCommand, writes: Write[])
       return items.join("\n");
     }
   }
+}
+
+/** The oldest items that fit a result, and at least one, behind their `through`. */
+function peek(list: List, limit: number, cluster: string): string {
+  const lines = [""];
+  let count = 0;
+  for (let length = 0; count < list.size && lines.length <= Math.max(1, limit); count++) {
+    const item = list.at(count);
+    length += ITEM_OVERHEAD + (item?.length ?? 0);
+    if (length > MAX_TEXT_LENGTH && lines.length > 1) break;
+    if (item !== null) lines.push(item);
+  }
+  lines[0] = throughOf(list, count - 1, cluster);
+  return lines.join("\n");
+}
+
+/** Names an item. A disk or database that goes back in time brings its number back, but hardly its checksum. */
+function throughOf(list: List, index: number, cluster: string): string {
+  const item = list.at(index) ?? "";
+  const checksum = crc32(new TextEncoder().encode(item.length + item.slice(0, FINGERPRINT_LENGTH)));
+  return `${list.firstNumber + index}-${list.id}-${cluster}-${checksum.toString(36)}`;
+}
+
+/** A list's header as a backup has it. Earlier releases can read that, and no `through` outlasts a restore. */
+export function withoutId(header: string): string {
+  if (hasBody(header)) return JSON.stringify({ ...JSON.parse(header), id: undefined });
+  const list = new InlineList(header);
+  list.id = undefined;
+  return list.header;
 }
 
 /** The characters that a push adds, less those that it drops; `Infinity` if it makes the list longer. */

@@ -18,7 +18,14 @@ import {
   parseCommand,
   type SetCommand,
 } from "./commands.ts";
-import { executeOnList, growthOfPush, InlineList, type List, ListBody } from "./list.ts";
+import {
+  executeOnList,
+  growthOfPush,
+  InlineList,
+  type List,
+  ListBody,
+  type ListIds,
+} from "./list.ts";
 import {
   type BodyRef,
   hasBody,
@@ -50,6 +57,7 @@ export class Collections {
   readonly #garbage = new Queue<string>();
   readonly #tail: LogTail;
   readonly #read: Read;
+  readonly #ids: ListIds;
   readonly #onGarbage: (headerKey: string) => void;
   /** By the key of their header. */
   readonly #bodies = new Map<string, Body>();
@@ -58,7 +66,8 @@ export class Collections {
   #overdraft = 0;
 
   /** @param onGarbage Called within a step of the leader, when {@link nextGarbage} has new work. */
-  constructor(tail: LogTail, onGarbage: (headerKey: string) => void) {
+  constructor(tail: LogTail, ids: ListIds, onGarbage: (headerKey: string) => void) {
+    this.#ids = ids;
     this.#tail = tail;
     this.#read = (key) => tail.get(key).text;
     this.#onGarbage = onGarbage;
@@ -164,7 +173,9 @@ export class Collections {
   query({ key, text }: Operation, now: Now): string {
     const command = commandOf(key, text);
     if (command === undefined || !isQuery(command.type)) return FAILURES.malformed;
-    return execute(key, this.#open(key, this.#currentHeader(key, now)), command, []);
+    const header = this.#currentHeader(key, now);
+    if (command.type === "expiresAt") return header.text === null ? "" : String(header.expiresAtMs);
+    return execute(key, this.#open(key, header), command, this.#ids, []);
   }
 
   /** The outcome must be appended, or this object is of no further use. */
@@ -177,7 +188,7 @@ export class Collections {
     const old = this.#currentHeader(key, now);
     const writes: Write[] = [];
     const collection = this.#open(key, old);
-    const executed = execute(key, collection, command, writes);
+    const executed = execute(key, collection, command, this.#ids, writes);
     // Each replica keeps a result for retries, unless it is `null`. A handle takes that for 0.
     const result = command.type === "add" && executed === "0" ? null : executed;
     if (command.type === "delete" || collection.size === 0) {
@@ -285,11 +296,12 @@ function execute(
   key: string,
   collection: Collection,
   command: Command,
+  ids: ListIds,
   writes: Write[],
 ): string {
   const { type } = command;
   if (type === "size" || type === "delete" || type === "touch") return String(collection.size);
   return isOfSet(key)
     ? executeOnSet(collection as ScoredSet, command as SetCommand, writes)
-    : executeOnList(collection as List, command as ListCommand, writes);
+    : executeOnList(collection as List, command as ListCommand, ids, writes);
 }

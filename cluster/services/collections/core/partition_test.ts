@@ -348,7 +348,7 @@ describe("a load", () => {
     const partition = new TestPartition(), items = range(MAX_CALL_ITEMS);
     partition.run(SET, { type: "add", items, score: 0 });
     partition.run(LIST, { type: "push", items });
-    const work = [...new Collections(partition.tail, () => {}).load()];
+    const work = [...new Collections(partition.tail, partition.ids, () => {}).load()];
     assert(Math.max(...work) <= 2_048 && work.length < 50, `${work}`);
     partition.failOver();
     const { entries } = partition.replica;

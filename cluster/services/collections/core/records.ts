@@ -8,6 +8,9 @@
  *
  * Only the header expires. Items that no header refers to are garbage.
  *
+ * A small list that has an id begins with a line break and the string `ID NUMBER`, where the number
+ * is that of its oldest item. In a body, an item's number is its sequence number.
+ *
  * @module
  */
 import { COLLECTION_ITEM, SET_PREFIX } from "../../../store/core/keys.ts";
@@ -25,6 +28,8 @@ export interface BodyRef {
   readonly body: number;
   /** A list's items before this sequence number are garbage. */
   readonly head?: number;
+  /** Tells a list from all others that its key has had. */
+  readonly id?: string;
 }
 
 /** The parts of an item's key. */

@@ -42,6 +42,11 @@ export class ScoreIndex {
     }
   }
 
+  /** The number of rows before a place. It takes a step for each earlier block. */
+  rankOf(isBefore: IsBefore): number {
+    return this.#index.rankOf(this.#index.seek(isBefore, false));
+  }
+
   /** Removes some items and returns them, or none once it is empty. */
   takeBlock(): readonly string[] {
     return this.#index.takeBlock();

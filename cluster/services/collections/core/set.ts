@@ -28,6 +28,8 @@ export interface ScoredSet extends Collection {
   delete(row: Row, writes: Write[]): void;
   /** As {@link ScoreIndex.rows}. */
   rows(isBefore: IsBefore, reverse: boolean): Iterable<Row>;
+  /** The number of rows before a place. */
+  rankOf(isBefore: IsBefore): number;
 }
 
 /** A small set. */
@@ -63,6 +65,10 @@ export class InlineSet implements ScoredSet, Inline {
     const rows = [...this.#scores].filter(([item, score]) => isBefore(item, score) === reverse)
       .sort((a, b) => compareRows(a[0], a[1], b));
     return reverse ? rows.reverse() : rows;
+  }
+
+  rankOf(isBefore: IsBefore): number {
+    return [...this.#scores].filter(([item, score]) => isBefore(item, score)).length;
   }
 
   moveTo(place: BodyPlace, writes: Write[]): SetBody {
@@ -114,6 +120,10 @@ export class SetBody extends Body implements ScoredSet {
   rows(isBefore: IsBefore, reverse: boolean): Iterable<Row> {
     return this.#index.rows(isBefore, reverse);
   }
+
+  rankOf(isBefore: IsBefore): number {
+    return this.#index.rankOf(isBefore);
+  }
 }
 
 function scoreIn(text: string): number {
@@ -139,6 +149,11 @@ export function executeOnSet(set: ScoredSet, command: SetCommand, writes: Write[
       return String(size - set.size);
     case "score":
       return String(set.scoreOf(command.item) ?? "");
+    case "count": {
+      const { min = -Infinity, max = Infinity } = command;
+      const below = set.rankOf((_, score) => score < min);
+      return String(Math.max(0, set.rankOf((_, score) => score <= max) - below));
+    }
     case "removeRange":
       for (const row of rowsOf(set, command).take(REMOVAL_PAGE).toArray()) set.delete(row, writes);
       return String(size - set.size);

@@ -22,7 +22,7 @@ class StalledPartition extends TestPartition {
 
   failOver(between = () => {}) {
     this.tail = new LogTail(this.replica, this.replica.epoch, this.nowMs);
-    this.core = new Collections(this.tail, () => {});
+    this.core = new Collections(this.tail, { cluster: "cluster", next: () => "id" }, () => {});
     for (const _ of this.core.load()) between();
   }
 

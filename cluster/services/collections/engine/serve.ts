@@ -4,6 +4,7 @@
  * @module
  */
 import type { ComponentKey } from "../../../coordination/components.ts";
+import { hasFeature } from "../../../coordination/core/features.ts";
 import { pause } from "../../../../kit/scheduling/clock_waits.ts";
 import {
   type Hosted,
@@ -19,6 +20,7 @@ import { COLLECTIONS, namespaceOf } from "../../../store/core/keys.ts";
 import type { Operation } from "../../../store/core/operation.ts";
 import type { Procedure } from "../../../store/core/procedure.ts";
 import { FAILURES } from "../core/commands.ts";
+import type { ListIds } from "../core/list.ts";
 import { Collections } from "../core/partition.ts";
 import { Sweeps } from "./sweeps.ts";
 
@@ -43,6 +45,21 @@ export function serveCollections(context: StoreContext): void {
   }));
 }
 
+/** A leader's ids count up from a random number. */
+function listIdsOf(context: StoreContext): ListIds {
+  let last: number | undefined;
+  return {
+    get cluster(): string | undefined {
+      return hasFeature(context.state, "listIds") ? context.state.cluster : undefined;
+    },
+    next(): string {
+      const { random } = context;
+      last ??= Math.floor(random() * 2 ** 26) * 2 ** 26 + Math.floor(random() * 2 ** 26);
+      return (++last).toString(36);
+    },
+  };
+}
+
 class CollectionsLeader implements Hosted {
   readonly core: Collections;
   readonly procedure: Procedure;
@@ -58,10 +75,14 @@ class CollectionsLeader implements Hosted {
     this.#context = context;
     this.#led = led;
     this.#sweeps = sweeps;
-    const core = this.core = new Collections(led.leader.core.tail, (headerKey) => {
-      this.#littered.add(namespaceOf(headerKey));
-      this.#sweepSoon();
-    });
+    const core = this.core = new Collections(
+      led.leader.core.tail,
+      listIdsOf(context),
+      (headerKey) => {
+        this.#littered.add(namespaceOf(headerKey));
+        this.#sweepSoon();
+      },
+    );
     this.procedure = {
       call: (operation, now, isFull) => core.call(operation, now, isFull),
       query: (operation, now) => core.query(operation, now),
