@@ -150,6 +150,12 @@ describe("a new leader that loads a large set", () => {
     assertEquals(works.map((work) => work > 40_000), [...others.map(() => false), true]);
   });
 
+  it("refuses calls as busy while members of protocol 9 may send them", async () => {
+    const { members: [a] } = await clusterOf("a", { partitions: 1, maxProtocol: 9 });
+    loadsOf(runtimeOf(a)).run = () => new Promise(() => {});
+    await assertRefused(lists(a, "inbox").push("k", [1]), "overloaded");
+  });
+
   it("lets the calls that time out say so", async () => {
     const { members: [a] } = await clusterOf("a", { partitions: 1 });
     const loads = loadsOf(runtimeOf(a));

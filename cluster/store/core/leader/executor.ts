@@ -82,6 +82,8 @@ export class Executor<Caller> {
   policies: PolicyCheck | undefined;
   /** From then on leader-only writes wait for their commit too, or the successor might lack them. */
   isHandingOff: boolean = false;
+  /** The response to a call whose procedure is being loaded. */
+  loadRefusal: Refused = REFUSED.busy;
   readonly #options: ExecutorOptions<Caller>;
   readonly #tail: LogTail;
   readonly #order: WriteOrder;
@@ -243,7 +245,7 @@ export class Executor<Caller> {
   #refuseUntilLoaded({ operation: { type, key }, caller }: ClientRequest<Caller>): void {
     const needsCommit = type === "call" || !isCollectionKey(key);
     const isStuck = needsCommit && this.#options.limits.hasDiskFailed;
-    this.#respond(caller, isStuck ? REFUSED.diskFailed : REFUSED.loading, 0);
+    this.#respond(caller, isStuck ? REFUSED.diskFailed : this.loadRefusal, 0);
   }
 
   /** Responds with the key's value, with `done` to the owner of the claim, or as absent to a caller that should ask again. */
