@@ -2,7 +2,7 @@ import type { PartitionRecord } from "../../coordination/core/state.ts";
 import { MAX_CHANGE_BYTES, type RequestId } from "../core/change.ts";
 import { managedConsumerOf, NAMESPACE_RULES } from "../core/memory/consumers.ts";
 import { isNamed } from "../core/replica/deduplication.ts";
-import type { Limits } from "../core/leader/executor.ts";
+import type { Limits } from "../core/leader/limits.ts";
 import { isGrouped, namespaceOf } from "../core/keys.ts";
 import { heapShareBytes } from "../core/memory/log_retention.ts";
 import { REFUSED, type Refused } from "../core/operation.ts";

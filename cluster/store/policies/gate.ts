@@ -12,7 +12,7 @@ import {
   type State,
 } from "../../coordination/core/state.ts";
 import type { MemberContext } from "../../coordination/member_context.ts";
-import type { PolicyCheck } from "../core/leader/executor.ts";
+import type { PolicyCheck } from "../core/leader/limits.ts";
 import { isGrouped, QUEUE_NAMESPACES, queueOf, TASKS } from "../core/keys.ts";
 import { isRead, type Operation, REFUSED, type Refused } from "../core/operation.ts";
 import type { Procedure } from "../core/procedure.ts";

@@ -1,5 +1,6 @@
 import { blankOf } from "../../../kit/pure/blank.ts";
-import { ClientRequest, type PolicyCheck } from "../core/leader/executor.ts";
+import { ClientRequest } from "../core/leader/executor.ts";
+import type { PolicyCheck } from "../core/leader/limits.ts";
 import { Envelope } from "../wire/methods.ts";
 import type { MemberContext } from "../../coordination/member_context.ts";
 import type { Callback } from "../../../transport/rpc/method.ts";

@@ -5,6 +5,7 @@ import { isNamed } from "../replica/deduplication.ts";
 import { current, evaluate, grows, type Now, type Outcome, pageOf } from "./evaluate.ts";
 import { KeyQueues } from "./key_queues.ts";
 import { CLAIMS, isCollectionKey, isGrouped, serviceNamespaceOf } from "../keys.ts";
+import type { Limits, PolicyCheck } from "./limits.ts";
 import type { LogTail } from "./log_tail.ts";
 import {
   ABSENT,
@@ -21,7 +22,6 @@ import {
 } from "../operation.ts";
 import { PendingHits } from "./pending_hits.ts";
 import { NEEDS_BUDGET, type Procedure } from "../procedure.ts";
-import type { Usage } from "../memory/usage.ts";
 import type { WriteOrder } from "./write_order.ts";
 import { intervalOf } from "../../../coordination/core/timing.ts";
 
@@ -41,25 +41,6 @@ export class ClientRequest<Caller> {
     this.caller = caller;
     this.receivedMs = receivedMs;
   }
-}
-
-/** What the leader's member allows at this moment. */
-export interface Limits {
-  /** Why no change of this size is accepted. */
-  refuseChange(bytes: number, request: RequestId | undefined): Refused | undefined;
-  /** Why the data of this key's namespace must not grow. */
-  refuseGrowth(key: string): Refused | undefined;
-  /** Whether a hit on this key may stay in memory for a while. */
-  allowsPendingHit(key: string, request: RequestId): boolean;
-  readonly usage: Usage;
-  /** Of an encoded change. @default {MAX_CHANGE_BYTES} */
-  readonly maxChangeBytes?: number;
-  readonly hasDiskFailed: boolean;
-}
-
-/** Refuses the writes that would not meet the policy of their store or queue. */
-export interface PolicyCheck {
-  refuse(operation: Operation, procedures: ReadonlyMap<string, Procedure>): Refused | undefined;
 }
 
 /** Options of {@link Executor}. */

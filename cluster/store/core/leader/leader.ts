@@ -10,7 +10,8 @@ import { blankOf } from "../../../../kit/pure/blank.ts";
 import { assert } from "../../../../kit/pure/assert.ts";
 import type { Write } from "../change.ts";
 import type { Now } from "./evaluate.ts";
-import { type ClientRequest, Executor, type Limits } from "./executor.ts";
+import { type ClientRequest, Executor } from "./executor.ts";
+import type { Limits } from "./limits.ts";
 import { LogTail } from "./log_tail.ts";
 import type {
   Append,
