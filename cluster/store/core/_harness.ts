@@ -1,6 +1,6 @@
 // @ts-nocheck: test code
 import { keyHash } from "../table/hash.ts";
-import type { Limits } from "./leader/executor.ts";
+import type { Limits } from "./leader/limits.ts";
 import { Leader, type LeaderEffect, type LeaderInput } from "./leader/leader.ts";
 import type { Append, Assignment, ReplicaResponse } from "./replication/messages.ts";
 import type { Operation, Result } from "./operation.ts";
