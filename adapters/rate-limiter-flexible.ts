@@ -11,7 +11,7 @@ import type { StoreEntry } from "../cluster/mod.ts";
 import { CounterOptions, type LimiterOptions } from "./_counters.ts";
 import { storeKey } from "./_entries.ts";
 import type { AdapterHost } from "./_host.ts";
-import { warnIgnored } from "../kit/ignored_options.ts";
+import { nearest } from "../kit/pure/nearest.ts";
 import { ADAPTER_OPTIONS, checkArguments } from "./_options.ts";
 import { StoreCalls } from "./_store_calls.ts";
 
@@ -145,7 +145,7 @@ class ClusterLimiter extends Store {
  *
  * @param cluster A member, a client, a promise or a function: see {@link AdapterHost}.
  * @throws {TypeError | RangeError} When an argument is invalid. The library throws an `Error` for its own options.
- * An unknown option is ignored, with a warning.
+ * A misspelt option throws. Any other unknown one is ignored, as by the library's own stores.
  */
 export function flexibleLimiter(
   cluster: AdapterHost,
@@ -155,8 +155,9 @@ export function flexibleLimiter(
   const known = [...ADAPTER_OPTIONS, "confirm", ...LIBRARY_OPTIONS];
   // Applications pass on whole configurations, which the library's own stores accept.
   if (typeof options === "object" && options !== null) {
-    warnIgnored("flexibleLimiter", options, known);
-    const entries = Object.entries(options).filter(([name]) => known.includes(name));
+    // The library's `dbName` is near `name`, but is no misspelling.
+    const entries = Object.entries(options)
+      .filter(([name]) => name !== "dbName" && nearest(name, known) !== undefined);
     options = Object.fromEntries(entries) as FlexibleLimiterOptions;
   }
   checkArguments(action, cluster, options, known);

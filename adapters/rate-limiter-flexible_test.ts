@@ -102,22 +102,13 @@ describe("flexibleLimiter", needs("env", "read"), () => {
     assertEquals([await passes(insured), await passes(insured)], [true, false]);
   });
 
-  it("ignores unknown options with a warning, and refuses points that are no number", async () => {
+  it("ignores unrelated options, and refuses misspelt ones and points that are no number", async () => {
     const { members: [member] } = await clusterOf("a");
     const options = { points: 1, duration: 1 };
-    const { warn } = console, warnings = [];
-    console.warn = (text) => warnings.push(text);
-    let limiter;
-    try {
-      limiter = flexibleLimiter(member, { ...options, storeClient: {}, enabled: true, from: 1 });
-    } finally {
-      console.warn = warn;
-    }
-    assertEquals(warnings.join().match(/(?<=ignores the option ')\w+/g), [
-      "storeClient",
-      "enabled",
-      "from",
-    ]);
+    const unrelated = { storeClient: {}, dbName: "db", tableName: "t", enabled: true, from: 1 };
+    const limiter = flexibleLimiter(member, { ...options, ...unrelated });
+    const misspelt = { ...options, keyprefix: "logins" };
+    assertThrows(() => flexibleLimiter(member, misspelt), TypeError, "mean 'keyPrefix'");
     assertThrows(() => flexibleLimiter(member, { ...options, timeoutMs: -1 }), RangeError);
     await assertRejects(() => limiter.consume("ada", "many"), TypeError);
     assert(await passes(limiter));

@@ -17,8 +17,7 @@ import type { RouteTarget } from "./local_address.ts";
 import { NoAddressError } from "./no_address_error.ts";
 import type { PassedOver } from "./no_address_error.ts";
 import type { NetworkInterface } from "./system_interfaces.ts";
-import { assertRange } from "../kit/pure/arguments.ts";
-import { warnIgnored } from "../kit/ignored_options.ts";
+import { assertOptions, assertRange } from "../kit/pure/arguments.ts";
 
 /** Options of {@link advertiseAddress}. */
 export interface AdvertiseAddressOptions extends FirstAddressOptions {
@@ -135,7 +134,7 @@ function environment(options: AdvertiseAddressOptions, passedOver: PassedOver[])
  * ```
  */
 export async function advertiseAddress(options: AdvertiseAddressOptions): Promise<string> {
-  warnIgnored("advertiseAddress", options, [
+  assertOptions("find an address to advertise", options, [
     "port",
     "explicit",
     "envNames",

@@ -5,9 +5,8 @@
  */
 import type { Resolver } from "node:dns/promises";
 import { abortable } from "@std/async";
-import { assertRange } from "../kit/pure/arguments.ts";
 import { loadModule } from "../kit/load_module.ts";
-import { warnIgnored } from "../kit/ignored_options.ts";
+import { assertOptions, assertRange } from "../kit/pure/arguments.ts";
 import { isGranted } from "../kit/environment.ts";
 import { isInHostsFile, readResolvConf, searchList } from "./_resolv_conf.ts";
 import { firstWithRecords } from "./_search.ts";
@@ -96,7 +95,7 @@ export interface SystemResolverOptions {
  * ```
  */
 export function systemResolver(options: SystemResolverOptions = {}): DnsResolver {
-  warnIgnored("systemResolver", options, ["servers", "timeoutMs", "lookup"]);
+  assertOptions("resolve names", options, ["servers", "timeoutMs", "lookup"]);
   const { servers, timeoutMs = 5000 } = options;
   assertRange("resolve names", "timeoutMs", timeoutMs, { min: 1, max: 60_000 });
   const followsSystem = servers === undefined && options.lookup !== false;

@@ -4,8 +4,7 @@
  * @module
  */
 import { nativeRoutes } from "../transport/server/native_routes.ts";
-import { warnIgnored } from "../kit/ignored_options.ts";
-import { assertNoOptions } from "../kit/pure/arguments.ts";
+import { assertKnownIfRecord, assertNoOptions } from "../kit/pure/arguments.ts";
 import { guardListeners } from "../kit/guard.ts";
 import { NodeJournal } from "./status/journal.ts";
 import { type NodePageOptions, nodePageRoutes } from "./status/routes.ts";
@@ -248,7 +247,7 @@ export class Node extends TypedEventTarget<NodeEventMap> implements AsyncDisposa
    * @throws {TypeError} When an address is invalid, or the node lacks a `secret` beyond loopback. The call has no effect.
    */
   async start(addresses: readonly string[] = [], options: CallOptions = {}): Promise<void> {
-    warnIgnored("start", options, ["signal"]);
+    assertKnownIfRecord("start the node", options, ["signal"]);
     this.#requireMember("start the node");
     options.signal?.throwIfAborted();
     const given = checkJoinAddresses(addresses);
@@ -280,7 +279,7 @@ export class Node extends TypedEventTarget<NodeEventMap> implements AsyncDisposa
    * @throws {RangeError} When there is no such state.
    */
   async changeState(state: PeerState, options: CallOptions = {}): Promise<void> {
-    warnIgnored("changeState", options, ["signal"]);
+    assertKnownIfRecord("change the state", options, ["signal"]);
     const action = "change the state";
     this.#requireMember(action);
     options.signal?.throwIfAborted();
@@ -397,7 +396,7 @@ export class Node extends TypedEventTarget<NodeEventMap> implements AsyncDisposa
    * @param options The signal cancels the wait for the leave broadcast; the node still stops.
    */
   async stop(options: CallOptions = {}): Promise<void> {
-    warnIgnored("stop", options, ["signal"]);
+    assertKnownIfRecord("stop the node", options, ["signal"]);
     const { signal } = options;
     const cancelWait = () => this.#parts.leaveBroadcast.cancelWait();
     if (signal?.aborted) cancelWait();

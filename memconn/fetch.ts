@@ -7,7 +7,7 @@ import { abortable } from "@std/async";
 import { decoded } from "./decoding.ts";
 import { isRedirect, redirected, repeatable } from "./redirect.ts";
 import { isRequest } from "../kit/pure/fetch_classes.ts";
-import { warnIgnored } from "../kit/ignored_options.ts";
+import { assertOptions } from "../kit/pure/arguments.ts";
 
 /** A replacement for `fetch`. */
 export type FetchFunction = (
@@ -47,7 +47,7 @@ export function memFetch(
   handler: (request: Request) => Response | Promise<Response>,
   options: MemFetchOptions = {},
 ): FetchFunction {
-  warnIgnored("memFetch", options, ["baseUrl"]);
+  assertOptions("create a fetch function", options, ["baseUrl"]);
   const { baseUrl = "http://mem.invalid" } = options;
   return async (input, init) => {
     let request = new Request(

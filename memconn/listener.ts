@@ -4,8 +4,7 @@
  * @module
  */
 import { type MemConn, memConnPair } from "../transport/memory/memory_conn.ts";
-import { assertRange } from "../kit/pure/arguments.ts";
-import { warnIgnored } from "../kit/ignored_options.ts";
+import { assertOptions, assertRange } from "../kit/pure/arguments.ts";
 
 /** Options of {@link memListener}. */
 export interface MemListenerOptions {
@@ -75,7 +74,7 @@ export interface MemListener extends AsyncDisposable, AsyncIterable<MemConn> {
  * @throws {RangeError} When an option is not a positive integer.
  */
 export function memListener(options: MemListenerOptions = {}): MemListener {
-  warnIgnored("memListener", options, ["maxBufferBytes", "maxBacklog", "addr"]);
+  assertOptions("listen", options, ["maxBufferBytes", "maxBacklog", "addr"]);
   const { maxBacklog = 128, maxBufferBytes, addr = "mem:0" } = options;
   assertRange("listen", "maxBacklog", maxBacklog, { type: "integer", min: 1 });
   const waiting: MemConn[] = [];

@@ -6,8 +6,7 @@
 import { notify } from "../kit/logger.ts";
 import { clearTimeout, setTimeout } from "node:timers";
 import type { Clock } from "../kit/clock.ts";
-import { assertRange } from "../kit/pure/arguments.ts";
-import { warnIgnored } from "../kit/ignored_options.ts";
+import { assertOptions, assertRange } from "../kit/pure/arguments.ts";
 
 /** Options of {@link eventLoopLag}. */
 export interface EventLoopLagOptions {
@@ -75,7 +74,7 @@ const backgroundClock: Clock = Object.freeze<Clock>({
  * ```
  */
 export function eventLoopLag(options: EventLoopLagOptions = {}): EventLoopLag {
-  warnIgnored("eventLoopLag", options, ["intervalMs", "onSample", "clock"]);
+  assertOptions("sample the event loop", options, ["intervalMs", "onSample", "clock"]);
   const { intervalMs = 100, onSample, clock = backgroundClock } = options;
   assertRange("sample the event loop", "intervalMs", intervalMs, { min: 10, max: 60_000 });
   let [lastMs, maxMs, count] = [0, 0, 0];

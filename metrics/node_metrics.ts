@@ -15,7 +15,7 @@ import { type Destination, inSeconds, pulled, pulledHistogram } from "./_pulled.
 import type { Registry } from "./registry.ts";
 import { registerTransport, type TransportReading } from "./_transport_metrics.ts";
 import { viewHash } from "./view_hash.ts";
-import { warnIgnored } from "../kit/ignored_options.ts";
+import { assertOptions } from "../kit/pure/arguments.ts";
 
 /**
  * Options of {@link nodeMetrics}. Each scrape calls the functions, so they must be fast. If one
@@ -200,7 +200,7 @@ function registerNode(to: Destination, options: NodeMetricsOptions): void {
  * ```
  */
 export function nodeMetrics(options: NodeMetricsOptions): NodeMetrics {
-  warnIgnored("nodeMetrics", options, [
+  assertOptions("register a node's metrics", options, [
     "registry",
     "name",
     "clusterName",

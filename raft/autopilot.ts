@@ -12,7 +12,7 @@ import type { MemberChange } from "./core/contract.ts";
 import type { ClusterConfig, Index, NodeId } from "./core/entry.ts";
 import type { RaftNode } from "./node/raft_node.ts";
 import type { MemberProgress } from "./core/status.ts";
-import { warnIgnored } from "../kit/ignored_options.ts";
+import { assertOptions } from "../kit/pure/arguments.ts";
 
 /** Options of {@link Autopilot}. All times in milliseconds. */
 export interface AutopilotOptions {
@@ -165,7 +165,7 @@ export class Autopilot implements AsyncDisposable {
 
   /** Starts the periodic checks. */
   constructor(options: AutopilotOptions) {
-    warnIgnored("Autopilot", options, [
+    assertOptions("create an autopilot", options, [
       "node",
       "intervalMs",
       "stabilizationMs",

@@ -10,7 +10,7 @@ import type { TypedEventTarget } from "../kit/typed_event_target.ts";
 import type { Peer } from "../shard/peer.ts";
 import type { Prng } from "./core/options.ts";
 import type { RaftNode } from "./node/raft_node.ts";
-import { warnIgnored } from "../kit/ignored_options.ts";
+import { assertOptions } from "../kit/pure/arguments.ts";
 
 /** Options of {@link forgetLostLeaders}. */
 export interface ForgetLostLeadersOptions {
@@ -52,7 +52,7 @@ const TRIES = 5;
  * ```
  */
 export function forgetLostLeaders(options: ForgetLostLeadersOptions): void {
-  warnIgnored("forgetLostLeaders", options, [
+  assertOptions("forget lost leaders", options, [
     "raft",
     "gossip",
     "signal",

@@ -16,7 +16,7 @@ import {
   type Sample,
 } from "../metrics/_pulled.ts";
 import type { Registry } from "../metrics/registry.ts";
-import { warnIgnored } from "../kit/ignored_options.ts";
+import { assertOptions } from "../kit/pure/arguments.ts";
 
 /** The parts of a node that {@link raftMetrics} reads. */
 export interface RaftReading {
@@ -64,7 +64,12 @@ const PEER_STATES = ["probe", "replicate", "snapshot"] as const;
  * @returns The registry.
  */
 export function raftMetrics(options: RaftMetricsOptions): Registry {
-  warnIgnored("raftMetrics", options, ["registry", "clusterName", "node", "readFailed"]);
+  assertOptions("register Raft's metrics", options, [
+    "registry",
+    "clusterName",
+    "node",
+    "readFailed",
+  ]);
   const { node, clusterName } = options;
   // Use a separate registry first, so a name conflict leaves no partial registration.
   const staging = new OwnRegistry();

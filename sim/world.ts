@@ -6,7 +6,7 @@ import { type Cluster, clusterOf } from "./cluster.ts";
 import type { MemberProcess } from "./process/member_process.ts";
 import { ViolationError } from "./violation.ts";
 import { Member, type WorldNode } from "./world_node.ts";
-import { warnIgnored } from "../kit/ignored_options.ts";
+import { assertOptions } from "../kit/pure/arguments.ts";
 
 /** Options of {@link world}. */
 export interface WorldOptions {
@@ -266,7 +266,7 @@ export class World {
  * @throws {ViolationError} When the new cluster does not converge.
  */
 export function world(options: WorldOptions = {}): World {
-  warnIgnored("world", options, [
+  assertOptions("create a world", options, [
     "seed",
     "nodes",
     "gossip",

@@ -8,51 +8,48 @@ import { channel } from "../cluster/services/messaging.ts";
 import { Cluster, gossip, memory, memoryNetwork, Node } from "../mod.ts";
 import { Group, line } from "../raft/node/_harness_nodes.ts";
 import { faulty } from "../transport/mod.ts";
+import { shareTransport } from "../transport/shared.ts";
+import { advertiseAddress } from "../advertise/mod.ts";
+import { systemResolver } from "../discovery/mod.ts";
+import { eventLoopLag } from "../metrics/event_loop_lag.ts";
+import { nodeMetrics } from "../metrics/node_metrics.ts";
+import { Autopilot } from "../raft/autopilot.ts";
+import { FileSnapshotStore, forgetLostLeaders } from "../raft/mod.ts";
+import { raftMetrics } from "../raft/raft_metrics.ts";
+import { world } from "../sim/world.ts";
 
-/** Stands in for LogTape, which another test of this process may have loaded. */
-function warningsOf(act) {
-  const root = Symbol.for("logtape.rootLogger");
-  const [before, warnings] = [globalThis[root], []];
-  globalThis[root] = { getChild: () => ({ warn: (message) => warnings.push(message) }) };
-  try {
-    act();
-  } finally {
-    if (before === undefined) delete globalThis[root];
-    else globalThis[root] = before;
-  }
-  return warnings;
-}
-
-describe("an option that a factory ignores", () => {
-  it("is named once, without its value", () => {
-    const create = () => memoryNetwork({ secret: "hidden" });
-    assertEquals(warningsOf(create), [
-      "memoryNetwork() ignores the option 'secret': it takes no options",
-    ]);
-    assertEquals(warningsOf(create), []);
+describe("an unknown option of a factory", () => {
+  it("is named with a suggestion, and without its value", () => {
+    const { message } = assertThrows(() => memListener({ maxBaclog: "hidden" }), TypeError);
+    assertMatch(message, /'maxBaclog'.*Did you mean 'maxBacklog'/);
+    assertEquals(message.includes("hidden"), false);
   });
 
-  it("gets a suggestion if it is misspelt", () => {
-    assertMatch(warningsOf(() => memListener({ maxBaclog: 1 }))[0], /'maxBaclog'.*'maxBacklog'/);
-  });
-
-  it("is reported by each factory, and a correct call is not", () => {
+  it("is refused by each factory", async () => {
     const advertiseAddr = "127.0.0.1:1";
     const transport = memoryNetwork().transport(advertiseAddr);
-    const factories = {
-      memoryNetwork,
-      memConnPair,
-      memFetch: (options) => memFetch(() => {}, options),
-      faulty: (options) => faulty(transport, { random: () => 0, ...options }),
-    };
-    for (const [name, create] of Object.entries(factories)) {
-      assertEquals(warningsOf(() => create()), []);
-      assertMatch(warningsOf(() => create({ odd: 1 }))[0], RegExp(`^${name}.. ignores .*'odd'`));
-    }
     const node = new Node({ name: "a", clusterName: "x", advertiseAddr, transport });
-    assertEquals(warningsOf(() => node.metricsRoutes()), []);
-    assertThrows(() => node.metricsRoutes({ token: true }), TypeError, "no option 'token'");
-    assertThrows(() => metricsRoutes(node.registry, { token: true }), TypeError, "'token'");
+    const factories = [
+      advertiseAddress,
+      eventLoopLag,
+      forgetLostLeaders,
+      memConnPair,
+      memoryNetwork,
+      nodeMetrics,
+      raftMetrics,
+      systemResolver,
+      world,
+      (options) => new Autopilot(options),
+      (options) => new FileSnapshotStore(options),
+      (options) => faulty(transport, options),
+      (options) => memFetch(() => {}, options),
+      (options) => metricsRoutes(node.registry, options),
+      (options) => node.metricsRoutes(options),
+      (options) => shareTransport(transport, options),
+    ];
+    for (const create of factories) {
+      await assertRejects(async () => await create({ odd: 1 }), TypeError, "no option 'odd'");
+    }
   });
 });
 
@@ -93,15 +90,13 @@ describe("an unknown option of a method", () => {
     await group.time.value(group.close());
   });
 
-  it("is reported by the calls of a Node", async () => {
+  it("is refused by the calls of a Node, which may still be a listener", async () => {
     const advertiseAddr = "127.0.0.1:1";
     const transport = memoryNetwork().transport(advertiseAddr);
     const node = new Node({ name: "a", clusterName: "x", advertiseAddr, transport });
     for (const [name, ...args] of [["start", []], ["changeState", "participant"], ["stop"]]) {
-      let call;
-      const [warning] = warningsOf(() => call = node[name](...args, { timeoutMs: 1 }));
-      assertMatch(warning, RegExp(`^${name}.. ignores the option 'timeoutMs'`));
-      await call;
+      await assertRejects(() => node[name](...args, { timeoutMs: 1 }), TypeError, "'timeoutMs'");
     }
+    await node.stop(new Event("abort"));
   });
 });

@@ -13,9 +13,8 @@ import {
   type TransportStats,
   UnreachableError,
 } from "./transport.ts";
-import { assertRange } from "../kit/pure/arguments.ts";
 import { inheritRouteGuard } from "./secure/route_guard.ts";
-import { warnIgnored } from "../kit/ignored_options.ts";
+import { assertOptions, assertRange } from "../kit/pure/arguments.ts";
 
 /** Options of {@link faulty}. Probabilities are 0…1 and drawn independently for each packet, dial and write. */
 export interface FaultyOptions {
@@ -82,7 +81,7 @@ export interface FaultyOptions {
  * @throws {RangeError} When a probability is not within 0…1 or the delay is negative.
  */
 export function faulty(transport: Transport, options: FaultyOptions): Transport {
-  warnIgnored("faulty", options, [
+  assertOptions("inject faults", options, [
     "random",
     "drop",
     "duplicate",

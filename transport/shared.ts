@@ -5,7 +5,7 @@
  */
 import { Protocols } from "./protocols/protocols.ts";
 import type { Transport } from "./transport.ts";
-import { warnIgnored } from "../kit/ignored_options.ts";
+import { assertNoOptions } from "../kit/pure/arguments.ts";
 
 /**
  * The two views of a shared transport. Closing one resets its connections and refuses new ones. The
@@ -53,7 +53,7 @@ export interface SharedTransport<T extends Transport> {
  * ```
  */
 export function shareTransport<T extends Transport>(transport: T): SharedTransport<T> {
-  warnIgnored("shareTransport", arguments[1]);
+  assertNoOptions("share a transport", arguments[1]);
   const protocols = new Protocols(transport, { names: false, closesWithLast: true });
   const gossip = protocols.unnamed("gossip");
   return Object.freeze({

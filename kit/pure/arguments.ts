@@ -14,6 +14,20 @@ export function assertOptions(action: string, options: unknown, known: readonly 
   assertKnown(action, options, known);
 }
 
+/**
+ * For a method that may serve as a listener, which is given an event or a signal's name in place of options.
+ *
+ * @throws {TypeError} When `options` is an object literal with an unknown option.
+ */
+export function assertKnownIfRecord(
+  action: string,
+  options: unknown,
+  known: readonly string[],
+): void {
+  if ((options as object | null)?.constructor !== Object) return;
+  assertKnown(action, options as object, known);
+}
+
 /** For a function that has no options. @throws {TypeError} When it is given one, which would have no effect. */
 export function assertNoOptions(action: string, options: unknown, places?: OptionPlaces): void {
   if (typeof options !== "object" || options === null || Array.isArray(options)) return;

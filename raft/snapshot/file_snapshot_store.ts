@@ -16,8 +16,7 @@ import { FileSink, UnfinishedFile, type UnfinishedFileOptions } from "./file_sin
 import { isSnapshotFileName, snapshotFileName } from "./core/format.ts";
 import { SnapshotFile } from "./snapshot_file.ts";
 import { checkSnapshotId, compareNewestFirst, originKey } from "./core/snapshot_id.ts";
-import { assertRange } from "../../kit/pure/arguments.ts";
-import { warnIgnored } from "../../kit/ignored_options.ts";
+import { assertOptions, assertRange } from "../../kit/pure/arguments.ts";
 
 /** Options of {@link FileSnapshotStore}. */
 export interface FileSnapshotStoreOptions {
@@ -71,7 +70,7 @@ export class FileSnapshotStore implements SnapshotStore {
    * @throws {TypeError} There is no `directory`.
    */
   constructor(options: FileSnapshotStoreOptions) {
-    warnIgnored("FileSnapshotStore", options, ["directory", "chunkBytes", "onCorrupt", "files"]);
+    assertOptions("keep snapshots", options, ["directory", "chunkBytes", "onCorrupt", "files"]);
     const { directory, chunkBytes = 256 * 1024, onCorrupt, files = nodeFileSystem } = options;
     if (typeof directory !== "string") {
       throw new TypeError(

@@ -20,7 +20,7 @@ import {
   type TransportStats,
   UnreachableError,
 } from "../transport.ts";
-import { warnIgnored } from "../../kit/ignored_options.ts";
+import { assertNoOptions } from "../../kit/pure/arguments.ts";
 
 /** Options of {@link MemoryNetwork.transport}. All sizes in bytes. */
 export interface MemoryTransportOptions {
@@ -85,7 +85,7 @@ export interface MemoryNetwork {
  * ```
  */
 export function memoryNetwork(): MemoryNetwork {
-  warnIgnored("memoryNetwork", arguments[0]);
+  assertNoOptions("create a network", arguments[0]);
   const net = new Net();
   return Object.freeze({
     transport(address: string, options: MemoryTransportOptions = {}): Transport {

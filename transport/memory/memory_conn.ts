@@ -6,8 +6,7 @@
 import { Inbox } from "../conn/inbox.ts";
 import { timeout } from "../../kit/scheduling/system_timeouts.ts";
 import { type Conn, ConnResetError } from "../transport.ts";
-import { assertRange } from "../../kit/pure/arguments.ts";
-import { warnIgnored } from "../../kit/ignored_options.ts";
+import { assertOptions, assertRange } from "../../kit/pure/arguments.ts";
 
 /** Options of {@link memConnPair}. */
 export interface MemConnOptions {
@@ -57,7 +56,7 @@ const DEFAULT_BUFFER_BYTES = 65_536;
  * @throws {RangeError} When the buffer is not a positive integer.
  */
 export function memConnPair(options: MemConnOptions = {}): readonly [MemConn, MemConn] {
-  warnIgnored("memConnPair", options, ["maxBufferBytes", "addrs"]);
+  assertOptions("create a connection", options, ["maxBufferBytes", "addrs"]);
   const { maxBufferBytes = DEFAULT_BUFFER_BYTES, addrs = ["mem:0", "mem:1"] } = options;
   assertRange("create a connection", "maxBufferBytes", maxBufferBytes, { type: "integer", min: 1 });
   const a = new MemoryConn(addrs[1], maxBufferBytes);
