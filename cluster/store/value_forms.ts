@@ -22,6 +22,9 @@ export type Convert = (part: unknown) => unknown;
  */
 export function storedFormOf(part: unknown): unknown {
   if (typeof part !== "object" || part === null || isThenable(part)) return part;
+  // Most parts are these, and the tests below take longer than encoding them.
+  const prototype = Object.getPrototypeOf(part);
+  if (prototype === Object.prototype ? !("toJSON" in part) : isStoredAsIs(prototype)) return part;
   const form = declaredFormOf(part);
   if (!isInstance(form) || typeOf(form) !== "Object" || isThenable(form)) return form;
   // Bound methods and arrow functions are fields.
@@ -71,6 +74,10 @@ function declaredFormOf(part: unknown): unknown {
     !isBuiltIn(part) && (!isPlainObject(part) || Object.keys(part).includes("toJSON"));
   const form: unknown = hasForm ? (part as Date).toJSON() : part;
   return typeof form === "object" && BOXED_TYPES.includes(typeOf(form)) ? form!.valueOf() : form;
+}
+
+function isStoredAsIs(prototype: unknown): boolean {
+  return prototype === Array.prototype || prototype === Date.prototype;
 }
 
 function isInstance(value: unknown): value is object {

@@ -5,7 +5,6 @@
  * @module
  */
 import { blankOf } from "../../kit/pure/blank.ts";
-import { encodeBase64 } from "@std/encoding";
 import { Buffer } from "node:buffer";
 import { bufferFromBase64, bytesFromBase64 } from "../../kit/base64.ts";
 import { hidesContent } from "./hidden_content.ts";
@@ -22,8 +21,7 @@ import { jsonRule, type SizeRule, tooLarge } from "./value_limits.ts";
 /** Of a store's value or a task's data, as JSON. */
 export const MAX_VALUE_LENGTH: number = 1024 * 1024;
 const TAG = "$bytes";
-const PARTS_PER_CHUNK = 4_096;
-/** A value that grows beyond this length is measured, which refuses it much sooner than writing would. */
+/** A value that grows beyond this length is measured, which refuses it much sooner than tagging would. */
 const MEASURE_AFTER_LENGTH = 128 * 1024;
 const MIN_TAGGED_LENGTH = `{"${TAG}":{"Set":[]}}`.length;
 /** Decodes to `undefined`. */
@@ -58,10 +56,12 @@ function encode(
   convert?: Convert,
   rule?: SizeRule,
 ): string {
-  const text = estimateLength(value, 0, maxLength) <= maxLength
-    ? JSON.stringify(value)
-    : new ValueWriter(allowsAllTypes, maxLength, convert, rule).encode(value);
-  if (text.length > maxLength) refuse(rule, maxLength, text.length, false);
+  const text = JSON.stringify(
+    estimateLength(value, 0, maxLength) <= maxLength
+      ? value
+      : new Tagger(allowsAllTypes, maxLength, convert, rule).tag(value),
+  );
+  if (text.length > maxLength) refuse(rule, maxLength, text.length, hasBinary(text));
   return text;
 }
 
@@ -145,22 +145,22 @@ function minLength(value: unknown, depth: number, maxLength: number): number {
 }
 
 /**
- * Writes one value as JSON with tags, and stops at the limit. Types are recognized by their tags, so
- * values of another realm count.
+ * Makes the plain JSON data that stands for one value, and stops at the limit. Types are recognized by
+ * their tags, so values of another realm count.
  */
-class ValueWriter {
+class Tagger {
   static readonly blank: object = /* @__PURE__ */ blankOf(this);
   readonly #allowsAllTypes: boolean;
   readonly #maxLength: number;
   readonly #convert: Convert | undefined;
   readonly #rule: SizeRule | undefined;
   readonly #ancestors: unknown[] = [];
+  /** For each ancestor, the name or index of the child that is being visited. */
+  readonly #path: (string | number)[] = [];
+  /** Set until it has been measured. */
   #root: unknown;
-  /** Joined into `#text` in chunks, since a short string takes many times its length. */
-  #parts: string[] = [];
-  #text = "";
+  /** A lower bound of the length as JSON, and at least a sixth of it. */
   #length = 0;
-  #isMeasured = false;
   #hasBinary = false;
 
   constructor(
@@ -175,121 +175,124 @@ class ValueWriter {
     this.#maxLength = maxLength;
   }
 
-  encode(value: unknown): string {
+  tag(value: unknown): unknown {
     const form = this.#convert?.(value);
-    this.#root = form === undefined ? value : form;
-    this.#value(this.#root, value, "the value", 0);
-    return this.#text + this.#parts.join("");
+    return this.#value(this.#root = form === undefined ? value : form, value, 0);
   }
 
   /** @param source The part before its conversion. Only its identity reveals a cycle. */
-  #value(value: unknown, source: unknown, path: string, depth: number): void {
+  #value(value: unknown, source: unknown, depth: number): unknown {
     if (depth > MAX_DEPTH || (typeof value === "object" && this.#ancestors.includes(source))) {
       throw new TypeError(
         `Cannot encode a value as it must not contain itself, or be more than ${MAX_DEPTH} levels deep: ${
-          path.slice(0, 60)
+          this.#place.slice(0, 60)
         }…`,
       );
     }
-    if (typeof value === "string") return this.#string(value);
-    if (value === null || typeof value === "boolean" || Number.isFinite(value)) {
-      return this.#write(String(value));
+    if (typeof value === "string") return this.#count(value.length + 2), value;
+    if (value === null || typeof value === "boolean") return this.#count(4), value;
+    if (Number.isFinite(value)) {
+      return this.#count(((value as number) | 0) === value ? 1 : String(value).length), value;
     }
     this.#ancestors.push(source);
-    if (Array.isArray(value)) this.#list(value, value.length, path, depth);
-    else if (isPlainObject(value)) this.#object(value, path, depth);
-    else this.#tagged(value, path, depth);
+    const data = Array.isArray(value)
+      ? this.#list(value, depth)
+      : isPlainObject(value)
+      ? this.#object(value, depth)
+      : { [TAG]: this.#contentOf(value, depth) };
     this.#ancestors.pop();
+    return data;
   }
 
-  #list(items: Iterable<unknown>, count: number, path: string, depth: number): void {
-    this.#assertRoom(2 * count);
-    this.#write("[");
-    let index = 0;
-    for (const item of items) {
-      if (index > 0) this.#write(",");
-      const isHole = item === undefined && Array.isArray(items) && !(index in items);
-      const form = this.#convert ? this.#convert(item) : item;
-      this.#value(isHole ? null : form, item, `${path}[${index++}]`, depth + 1);
+  #list(items: readonly unknown[], depth: number): readonly unknown[] {
+    const { length } = items, path = this.#path, at = path.push(0) - 1;
+    this.#count(length + 1);
+    const data: unknown[] = [];
+    for (let index = 0; index < length; index++) {
+      const item = items[path[at] = index], isHole = item === undefined && !(index in items);
+      data.push(this.#value(isHole ? null : this.#formOf(item), item, depth + 1));
     }
-    this.#write("]");
+    path.pop();
+    return data;
   }
 
-  #object(fields: Fields, path: string, depth: number): void {
-    const names = Object.keys(fields);
-    const isEscaped = fields[TAG] !== undefined && names.includes(TAG);
-    this.#write(isEscaped ? `{"${TAG}":[{` : "{");
-    let count = 0;
+  #object(fields: Fields, depth: number): object {
+    const names = Object.keys(fields), path = this.#path, at = path.push("") - 1;
+    this.#count(1);
+    const data: Record<string, unknown> = names.includes("__proto__") ? Object.create(null) : {};
     for (const name of names) {
-      const field = fields[name];
-      const item = this.#convert ? this.#convert(field) : field;
+      const field = fields[path[at] = name], item = this.#formOf(field);
       if (item === undefined) continue;
-      if (count++ > 0) this.#write(",");
-      this.#string(name);
-      this.#write(":");
-      this.#value(item, field, `${path}.${name}`, depth + 1);
+      this.#count(name.length + 4);
+      data[name] = this.#value(item, field, depth + 1);
     }
-    this.#write(isEscaped ? "}]}" : "}");
+    path.pop();
+    return fields[TAG] !== undefined && names.includes(TAG) ? { [TAG]: [data] } : data;
   }
 
-  #tagged(value: unknown, path: string, depth: number): void {
+  /** What follows the tag of a value that JSON lacks. */
+  #contentOf(value: unknown, depth: number): unknown {
     const type = typeOf(value);
     if (type === "Uint8Array") {
       const { buffer, byteOffset, length } = value as Uint8Array;
       this.#hasBinary = true;
-      this.#assertRoom(Math.ceil(length * 4 / 3));
-      const base64 = `"${encodeBase64(new Uint8Array(buffer, byteOffset, length))}"`;
-      const content = this.#allowsAllTypes && Buffer.isBuffer(value)
-        ? `{"Buffer":${base64}}`
-        : base64;
-      return this.#write(`{"${TAG}":${content}}`);
+      this.#count(TAG.length + Math.ceil(length * 4 / 3));
+      const base64 = new Uint8Array(buffer, byteOffset, length).toBase64();
+      return this.#allowsAllTypes && Buffer.isBuffer(value) ? { Buffer: base64 } : base64;
     }
-    const isCollection = type === "Map" || type === "Set";
-    if (!this.#allowsAllTypes || !(isCollection || type === "Date" || type === "BigInt")) {
-      const what = typeof value === "object"
-        ? `a ${value!.constructor?.name ?? type}`
-        : String(value);
-      if (this.#convert !== undefined && type === "Object" && hidesContent(value)) {
-        throw new TypeError(
-          `Cannot encode a value as an instance without public data would become {}: ${path} is ${what}. Give its class a toJSON(), or pass plain data`,
-        );
-      }
+    if (!this.#allowsAllTypes) this.#refuseType(value, type);
+    this.#count(MIN_TAGGED_LENGTH - 2);
+    switch (type) {
+      case "Date":
+        return { Date: this.#value(String((value as Date).valueOf()), undefined, depth) };
+      case "BigInt":
+        // Hexadecimal digits take linear time to compute, unlike decimal ones.
+        this.#check(this.#length + (value as bigint).toString(16).length);
+        return { BigInt: this.#value(String(value), undefined, depth) };
+      case "Map":
+      case "Set":
+        this.#check(this.#length + (value as Set<unknown>).size);
+        return { [type]: this.#list([...value as Set<unknown>], depth + 1) };
+      default:
+        this.#refuseType(value, type);
+    }
+  }
+
+  #formOf(part: unknown): unknown {
+    return typeof part === "object" && this.#convert ? this.#convert(part) : part;
+  }
+
+  get #place(): string {
+    const steps = this.#path.map((step) => typeof step === "number" ? `[${step}]` : `.${step}`);
+    return `the value${steps.join("")}`;
+  }
+
+  #refuseType(value: unknown, type: string): never {
+    const what = typeof value === "object"
+      ? `a ${value!.constructor?.name ?? type}`
+      : String(value);
+    if (this.#convert !== undefined && type === "Object" && hidesContent(value)) {
       throw new TypeError(
-        `Cannot encode a value as it must be JSON data, Uint8Array, Buffer, Date, Map, Set or bigint: ${path} is ${what}`,
+        `Cannot encode a value as an instance without public data would become {}: ${this.#place} is ${what}. Give its class a toJSON(), or pass plain data`,
       );
     }
-    // Hexadecimal digits take linear time to compute, unlike decimal ones.
-    if (typeof value === "bigint") this.#assertRoom(value.toString(16).length);
-    this.#write(`{"${TAG}":{"${type}":`);
-    if (isCollection) {
-      this.#list(value as Set<unknown>, (value as Set<unknown>).size, path, depth + 1);
-    } else this.#string(String((value as Date).valueOf()));
-    this.#write("}}");
+    throw new TypeError(
+      `Cannot encode a value as it must be JSON data, Uint8Array, Buffer, Date, Map, Set or bigint: ${this.#place} is ${what}`,
+    );
   }
 
-  #string(text: string): void {
-    this.#assertRoom(text.length + 2);
-    this.#write(JSON.stringify(text));
-  }
-
-  #assertRoom(length: number): void {
-    this.#check(this.#length + length);
+  #count(length: number): void {
+    this.#check(this.#length += length);
+    if (this.#length < MEASURE_AFTER_LENGTH || this.#root === undefined) return;
+    const root = this.#root;
+    this.#root = undefined;
+    this.#check(minLength(root, 0, this.#maxLength));
   }
 
   #check(length: number): void {
     if (length > this.#maxLength) {
       refuse(this.#rule, this.#maxLength, `${length} or more`, this.#hasBinary);
     }
-  }
-
-  #write(part: string): void {
-    this.#check(this.#length += part.length);
-    if (this.#parts.push(part) < PARTS_PER_CHUNK) return;
-    this.#text += this.#parts.join("");
-    this.#parts = [];
-    if (this.#isMeasured || this.#length < MEASURE_AFTER_LENGTH) return;
-    this.#isMeasured = true;
-    this.#check(minLength(this.#root, 0, this.#maxLength));
   }
 }
 
@@ -301,9 +304,39 @@ export function decodeValue(text: string): unknown {
     : frozen(value);
 }
 
-/** Decodes a value that is frozen throughout, so that readers may share it. `undefined` if it has tags. */
-export function decodeShared(text: string): unknown {
-  return text.includes(TAG) ? undefined : frozen(JSON.parse(text));
+/**
+ * Decodes a value once for many readers. Each call of the result equals {@link decodeValue}, but all
+ * share the parts that are frozen throughout, and no reader sees another's changes.
+ */
+export function decodeShared(text: string): () => unknown {
+  const isTagged = text.includes(TAG);
+  const value = isTagged ? decodeMutable(text) : decodeValue(text);
+  return (isTagged && copierOf(value)) || (() => value);
+}
+
+/** Copies the paths to a value's mutable parts. Without any, it freezes the value and is `undefined`. */
+function copierOf(value: unknown): (() => unknown) | undefined {
+  if (typeof value !== "object" || value === null) return undefined;
+  if (value instanceof Date) return () => new Date(value.getTime());
+  if (value instanceof Uint8Array) {
+    return () => Buffer.isBuffer(value) ? Buffer.from(value) : value.slice();
+  }
+  if (value instanceof Map || value instanceof Set) {
+    const items = [...value] as [unknown, unknown][], copy = copierOf(items) ?? (() => items);
+    return () => value instanceof Map ? new Map(copy() as typeof items) : new Set(copy() as []);
+  }
+  const fields = value as Record<string, unknown>;
+  const names: string[] = [], copiers: (() => unknown)[] = [];
+  for (const name of Object.keys(fields)) {
+    const copy = copierOf(fields[name]);
+    if (copy !== undefined) names.push(name), copiers.push(copy);
+  }
+  if (names.length === 0) return void Object.freeze(value);
+  return () => {
+    const copy = (Array.isArray(value) ? value.slice() : { ...fields }) as typeof fields;
+    for (let i = 0; i < names.length; i++) copy[names[i]!] = copiers[i]!();
+    return Object.freeze(copy);
+  };
 }
 
 /** Decodes a value that its owner may change. */
@@ -318,21 +351,30 @@ function frozen(value: unknown): unknown {
   return Object.freeze(value);
 }
 
+/** Replaces the tags in a result of `JSON.parse`, which it changes. */
 function untag(value: unknown, finish: (value: object) => object): unknown {
   if (typeof value !== "object" || value === null) return value;
-  if (Array.isArray(value)) return finish(value.map((item) => untag(item, finish)));
+  if (Array.isArray(value)) {
+    for (let i = 0; i < value.length; i++) {
+      if (typeof value[i] === "object") value[i] = untag(value[i], finish);
+    }
+    return finish(value);
+  }
   const { [TAG]: tagged } = value as {
     readonly [TAG]?: string | [object] | Record<string, string>;
   };
   if (typeof tagged === "string") return bytesFromBase64(tagged);
   if (tagged === undefined || Array.isArray(tagged)) {
-    return finish(
-      Object.fromEntries(
-        Object.entries(tagged?.[0] ?? value).map(([name, item]) => [name, untag(item, finish)]),
-      ),
-    );
+    const fields = (tagged?.[0] ?? value) as Record<string, unknown>;
+    for (const name in fields) {
+      const field = fields[name];
+      if (typeof field !== "object" || !Object.hasOwn(fields, name)) continue;
+      const part = untag(field, finish);
+      if (part !== field) fields[name] = part;
+    }
+    return finish(fields);
   }
-  const [type, content] = Object.entries(tagged)[0] ?? ["", ""];
+  const [type = ""] = Object.keys(tagged), content = tagged[type]!;
   switch (type) {
     case "Undefined":
       return undefined;

@@ -7,11 +7,40 @@ import { runInNewContext } from "node:vm";
 import { packAll } from "../member/relay/protocol.ts";
 import { objects } from "../services/objects/mod.ts";
 import { assertRefused, clusterOf } from "./_harness.ts";
-import { decodeValue, encodeBasicValue, encodeValue } from "./values.ts";
+import { decodeShared, decodeValue, encodeBasicValue, encodeValue, NO_VALUE } from "./values.ts";
 
 const RICH = { at: new Date(5), map: new Map([[1n, new Set([Buffer.from("hi")])]]) };
 
+/** Changes every part that can be changed. */
+function damage(part) {
+  if (typeof part !== "object" || part === null) return;
+  if (part instanceof Date) part.setTime(part.getTime() ^ 1);
+  else if (part instanceof Uint8Array) part.fill(7);
+  else if (part instanceof Map || part instanceof Set) {
+    part.forEach((item, key) => [item, key].forEach(damage));
+    part.clear();
+  } else {
+    assert(Object.isFrozen(part));
+    Object.values(part).forEach(damage);
+  }
+}
+
 describe("values", () => {
+  it("share only their frozen parts between readers", () => {
+    const read = decodeShared(encodeValue({ rich: RICH, rows: [{ id: 1 }] }));
+    const [first, second] = [read(), read()];
+    assert(first.rows === second.rows);
+    damage(first);
+    assertEquals(second, { rich: RICH, rows: [{ id: 1 }] });
+    assert(Buffer.isBuffer([...second.rich.map.get(1n)][0]));
+    assertEquals(decodeShared(NO_VALUE)(), undefined);
+  });
+
+  it("name the place of a part that they refuse", () => {
+    const value = { a: [0, { b: [1] }, new Map([["k", { c: NaN }]])] };
+    assertThrows(() => encodeValue(value), TypeError, "the value.a[2][0][1].c is NaN");
+  });
+
   it("come back as they were, also when they look like tags or are of another realm", async () => {
     const { value } = fc.letrec((tie) => ({
       value: fc.oneof(
@@ -27,13 +56,18 @@ describe("values", () => {
         fc.array(tie("value"), { maxLength: 3 }).chain((list) =>
           fc.constantFrom(list, new Set(list), new Map(list.entries()))
         ),
-        fc.dictionary(fc.constantFrom("$bytes", "Date", "Map"), tie("value"), {
+        fc.dictionary(fc.constantFrom("$bytes", "Date", "Map", "__proto__"), tie("value"), {
           noNullPrototype: true,
         }),
       ),
     }));
     await fc.assert(
-      fc.property(value, (sent) => assertEquals(decodeValue(encodeValue(sent)), sent)),
+      fc.property(value, (sent) => {
+        const text = encodeValue(sent), read = decodeShared(text);
+        assertEquals([decodeValue(text), read()], [sent, sent]);
+        damage(read());
+        assertEquals(read(), sent);
+      }),
       { seed: 1, numRuns: 300 },
     );
     assertEquals(decodeValue(encodeValue(runInNewContext("({ a: [new Date(5)] })"))), {

@@ -1,6 +1,6 @@
 /**
- * Shares the decoded form of a large value between reads that return the same text. That is safe as
- * it is frozen throughout. It saves most on Bun, where freezing an array costs more than parsing it.
+ * Shares the frozen parts of a large value between reads that return the same text.
+ * It saves most on Bun, where freezing an array costs more than parsing it.
  *
  * @module
  */
@@ -17,7 +17,7 @@ interface Entry {
   /** The reads since the last one that found its value here. */
   misses: number;
   /** It is weak, so that values that are no longer read take no memory. */
-  kept: WeakRef<{ readonly text: string; readonly value: unknown }> | undefined;
+  kept: WeakRef<{ readonly text: string; readonly read: () => unknown }> | undefined;
 }
 
 /** The large values that one member or client has read repeatedly. */
@@ -35,12 +35,12 @@ export class DecodedValues {
     const kept = entry.kept?.deref();
     if (kept?.text === text) {
       entry.misses = 0;
-      return kept.value;
+      return kept.read();
     }
     const misses = ++entry.misses;
     const isDue = misses >= 4 && ((misses & misses - 1) === 0 || misses % MAX_INTERVAL === 0);
-    const value = isDue ? decodeShared(text) : undefined;
-    entry.kept = value === undefined ? undefined : new WeakRef({ text, value });
-    return value ?? decodeValue(text);
+    const read = isDue ? decodeShared(text) : undefined;
+    entry.kept = read && new WeakRef({ text, read });
+    return read ? read() : decodeValue(text);
   }
 }

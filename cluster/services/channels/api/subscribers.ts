@@ -26,8 +26,8 @@ export class Subscribers implements SubscriberHost {
   /** The subscribers that have yet to hear of a gap. */
   readonly #gaps = new Set<Subscriber>();
   #subscriptions = 0;
-  /** The last message that was decoded, and its value if listeners may share it. */
-  #decoded: { readonly message: Message; readonly shared: unknown } | undefined;
+  /** The last message that was decoded. */
+  #decoded: { readonly message: Message; readonly read: () => unknown } | undefined;
 
   constructor(context: SubscribersContext) {
     this.#context = context;
@@ -75,12 +75,13 @@ export class Subscribers implements SubscriberHost {
     });
   }
 
-  /** The listeners of a message are called one after another, so one value serves them all. */
+  /** The listeners of a message are called one after another, so it is parsed once for all. */
   decode(message: Message): unknown {
     if (this.#decoded?.message !== message) {
-      this.#decoded = { message, shared: decodeShared(message.text) };
+      if (this.#channels.get(message.channel)?.size === 1) return decodeValue(message.text);
+      this.#decoded = { message, read: decodeShared(message.text) };
     }
-    return this.#decoded.shared ?? decodeValue(message.text);
+    return this.#decoded.read();
   }
 
   /** Tells every subscriber, once per turn and before any later message: a lost message's channel is unknown. */
