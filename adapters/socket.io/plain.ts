@@ -37,7 +37,7 @@ export function plain<T>(
   }
 
   function visit(input: unknown, key: string | number): unknown {
-    if (keepsDates && types.isDate(input)) return new Date(input);
+    if (keepsDates && isInstance(input) && types.isDate(input)) return new Date(input);
     const toJSON = (input as { toJSON?: unknown } | null | undefined)?.toJSON;
     const value = typeof toJSON === "function" && !ArrayBuffer.isView(input)
       ? toJSON.call(input)
@@ -48,7 +48,7 @@ export function plain<T>(
     );
     if (typeof value === "number") return Number.isFinite(value) ? value : null;
     if (typeof value !== "object" || value === null) return value;
-    if (ArrayBuffer.isView(value) || types.isAnyArrayBuffer(value)) {
+    if (isInstance(value) && (ArrayBuffer.isView(value) || types.isAnyArrayBuffer(value))) {
       hasBinary = true;
       count(Math.ceil(value.byteLength * 4 / 3));
       return Buffer.from(bytesOf(value));
@@ -61,14 +61,26 @@ export function plain<T>(
       throw new TypeError(`Cannot encode ${where} as it is circular: remove it, or add toJSON()`);
     }
     ancestors.push(input);
-    const copy = Array.isArray(value)
-      ? Array.from(value, (item, i) => visit(item, i) ?? null)
-      : Object.fromEntries(
-        Object.entries(value).map(([key, item]) => [key, visit(item, key)])
-          .filter(([, item]) => item !== undefined),
-      );
+    const copy = Array.isArray(value) ? copyItems(value) : copyFields(value);
     ancestors.pop();
     path.pop();
+    return copy;
+  }
+
+  function copyItems(items: readonly unknown[]): unknown[] {
+    const copy: unknown[] = [];
+    for (let i = 0; i < items.length; i++) copy.push(visit(items[i], i) ?? null);
+    return copy;
+  }
+
+  function copyFields(fields: Readonly<Record<string, unknown>>): object {
+    const copy: Record<string, unknown> = {};
+    for (const key of Object.keys(fields)) {
+      const value = visit(fields[key], key);
+      if (value === undefined) continue;
+      if (key !== "__proto__") copy[key] = value;
+      else Object.defineProperty(copy, key, { value, enumerable: true, writable: true });
+    }
     return copy;
   }
 
@@ -98,6 +110,12 @@ export function encodablePart(
       }
     }),
   );
+}
+
+/** Rules out most parts, for which the checks of `node:util` take longer than the copy. */
+function isInstance(value: unknown): boolean {
+  return typeof value === "object" && value !== null && !Array.isArray(value) &&
+    Object.getPrototypeOf(value) !== Object.prototype;
 }
 
 function bytesOf(value: ArrayBufferView | ArrayBufferLike): Uint8Array {
