@@ -29,12 +29,15 @@ async function three(options = {}) {
 
 describe("a default read on a follower", () => {
   it("is local unless it names the leader, is a session's miss, or is near the expiry", async () => {
-    const { world, isLocal } = await three();
+    const { world, follower, isLocal } = await three();
     const session = { [AWAIT_PENDING_WRITES]: true };
     assertEquals([await isLocal("k"), await isLocal("none")], [true, true]);
     assertEquals([await isLocal("k", session), await isLocal("none", session)], [true, false]);
     assertEquals(await isLocal("k", { from: "leader" }), false);
-    await world.advance(54_000);
+    const { expiresAt } = await follower.store("s").entry("k");
+    await world.advance(expiresAt - world.now() - 1_500);
+    assertEquals(await isLocal("k"), true);
+    await world.advance(1_000);
     assertEquals(await isLocal("k"), false);
   });
 

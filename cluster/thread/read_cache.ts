@@ -12,7 +12,7 @@ import { StoreEndpoint } from "../store/caller/local_endpoint.ts";
 import type { ReadResult, ReadSettings } from "../store/caller/operations.ts";
 import type { StoreContext } from "../store/caller/member.ts";
 import { ReadPacer } from "../store/caller/read_pacer.ts";
-import { MAX_SKEW_MS } from "../store/core/clock_vote.ts";
+import { LOCAL_READ_MARGIN_MS } from "../store/core/clock_vote.ts";
 import { COUNTER, type SharedMemory, stripeOf, STRIPES, TIME } from "./shared_memory.ts";
 
 const MAX_BYTES = 8 * 1024 * 1024;
@@ -164,7 +164,7 @@ export class ReadCache {
       Atomics.load(shared.stripes, stripe) !== changes || shared.count(COUNTER.reads) !== generation
     ) return false;
     return expiresAtMs === Infinity ||
-      (nowMs < untilMs && wallMs + MAX_SKEW_MS < expiresAtMs &&
+      (nowMs < untilMs && wallMs + LOCAL_READ_MARGIN_MS < expiresAtMs &&
         shared.count(COUNTER.clockAgrees) === 1);
   }
 
@@ -188,7 +188,7 @@ export class ReadCache {
       stripe,
       changes,
       generation,
-      untilMs: expiresAtMs - MAX_SKEW_MS + offsetMs,
+      untilMs: expiresAtMs - LOCAL_READ_MARGIN_MS + offsetMs,
       report: undefined,
     };
     const bytes = ENTRY_OVERHEAD_BYTES + key.length + (text?.length ?? 0);

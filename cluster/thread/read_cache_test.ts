@@ -1,7 +1,7 @@
 // @ts-nocheck: test code
 import { assertEquals } from "@std/assert";
 import { describe, it } from "node:test";
-import { MAX_SKEW_MS } from "../store/core/clock_vote.ts";
+import { LOCAL_READ_MARGIN_MS } from "../store/core/clock_vote.ts";
 import { ReadCache } from "./read_cache.ts";
 import { COUNTER, SharedMemory, TIME } from "./shared_memory.ts";
 
@@ -38,7 +38,7 @@ function create(result = ["1", Infinity]) {
 }
 
 describe("ReadCache", () => {
-  const expiring = ["1", 1e9 + MAX_SKEW_MS + 1_000];
+  const expiring = ["1", 1e9 + LOCAL_READ_MARGIN_MS + 1_000];
   for (
     const [name, end, result] of [
       ["its key changes", ({ shared }) => shared.invalidate("k")],

@@ -8,6 +8,11 @@ import { assert } from "../../../kit/pure/assert.ts";
 
 /** A clock that differs from most members' by more than this is wrong. */
 export const MAX_SKEW_MS = 5_000;
+/**
+ * An entry that expires within this time is read from its leader. A clock that is further behind
+ * serves it late, until the leader's deletion arrives. No caller sees it absent before that.
+ */
+export const LOCAL_READ_MARGIN_MS = 1_000;
 /** The members whose clocks are compared, including this one. */
 export const MAX_VOTERS = 7;
 /** Fewer members cannot outvote a clock. */

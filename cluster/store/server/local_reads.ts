@@ -8,7 +8,7 @@
 import type { Instant } from "../../coordination/core/sessions/lease.ts";
 import { memberOf, NO_STATE, type State } from "../../coordination/core/state.ts";
 import type { MemberContext } from "../../coordination/member_context.ts";
-import { MAX_SKEW_MS } from "../core/clock_vote.ts";
+import { LOCAL_READ_MARGIN_MS } from "../core/clock_vote.ts";
 import type { Survey, Value } from "../core/operation.ts";
 import { Prefix } from "../core/prefixes/prefix.ts";
 import type { Replica } from "../core/replica/replica.ts";
@@ -113,6 +113,6 @@ export class LocalReads {
 
   /** The leader decides on the entries that expire by this wall time. */
   #nearExpiryMs(now: Instant): number {
-    return this.#expiryClock.agrees(now) ? now.wallMs + MAX_SKEW_MS : Number.MAX_VALUE;
+    return this.#expiryClock.agrees(now) ? now.wallMs + LOCAL_READ_MARGIN_MS : Number.MAX_VALUE;
   }
 }

@@ -70,7 +70,7 @@ export const scenario: Scenario = {
     ),
     bug("read-near-expiry", "A follower decides on an entry that is about to expire.", [
       READS,
-      "now.wallMs + MAX_SKEW_MS",
+      "now.wallMs + LOCAL_READ_MARGIN_MS",
       "now.wallMs",
     ]),
     bug(

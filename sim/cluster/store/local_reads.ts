@@ -3,7 +3,7 @@ import { announceExit } from "../../../cluster/coordination/exits.ts";
 import type { Prng } from "../../../kit/pure/prng.ts";
 import { storeNamespace } from "../../../cluster/store/core/keys.ts";
 import type { Survey, Value } from "../../../cluster/store/core/operation.ts";
-import { MAX_SKEW_MS } from "../../../cluster/store/core/clock_vote.ts";
+import { LOCAL_READ_MARGIN_MS, MAX_SKEW_MS } from "../../../cluster/store/core/clock_vote.ts";
 import { synchronizeClocks } from "../clocks.ts";
 import type { EtcdModel } from "../etcd_model.ts";
 import { Losses } from "../losses.ts";
@@ -136,12 +136,12 @@ export class LocalReadChecks implements Workload {
     world.start(follower);
   };
 
-  /** The follower's clock is behind, within the tolerance or far beyond, and it does not learn of the deletion. */
+  /** The follower's clock is behind, within the margin or far beyond the tolerance, and it does not learn of the deletion. */
   readonly #expire = async (leader: Process, follower: Process): Promise<void> => {
     const world = this.#world;
     const key = keyIn(0, `${PREFIX}expiring`);
     synchronizeClocks(world.living.values());
-    const behindMs = MAX_SKEW_MS * (world.chance(0.5) ? 0.5 : 10);
+    const behindMs = world.chance(0.5) ? LOCAL_READ_MARGIN_MS / 2 : 10 * MAX_SKEW_MS;
     world.report(`sets the clock of ${follower.name} by ${-behindMs}`);
     follower.sim.setWall(-behindMs);
     const store = leader.cluster.store(STORE);
