@@ -1,4 +1,5 @@
 // @ts-nocheck: test code
+import process from "node:process";
 import { describe, it } from "node:test";
 import { assert, assertEquals, assertStringIncludes, assertThrows } from "@std/assert";
 import * as fc from "fast-check";
@@ -168,6 +169,24 @@ describe("systemInterfaces()", needs("sys"), () => {
       const [text = "", bits = ""] = address.split("/");
       assert(parseIp(text) !== undefined, address);
       assert(Number(bits) >= 0 && Number(bits) <= 128, address);
+    }
+  });
+
+  it("skips what /sys says is down, unless that is another device", needs("read"), () => {
+    const [os, fs] = ["node:os", "node:fs"].map((name) => process.getBuiltinModule(name));
+    const [none, mac] = ["00:00:00:00:00:00", "02:00:00:00:00:01"];
+    const listed = { eth0: mac, "eth0:1": none, tun0: none, tun1: none, eth1: "02:00:00:00:00:02" };
+    const original = [os.networkInterfaces, fs.readFileSync];
+    os.networkInterfaces = () =>
+      Object.fromEntries(Object.entries(listed).map(([name, mac]) => [name, [{ mac, cidr: "" }]]));
+    fs.readFileSync = (path) => {
+      if (path.endsWith("address")) return path.includes("tun") ? "\n" : `${mac}\n`;
+      return path.includes("tun1") ? "unknown\n" : "down\n";
+    };
+    try {
+      assertEquals(systemInterfaces().map(({ name }) => name), ["tun1", "eth1"]);
+    } finally {
+      [os.networkInterfaces, fs.readFileSync] = original;
     }
   });
 });

@@ -8,6 +8,9 @@ import { isGranted } from "../kit/environment.ts";
 /** The values of `operstate` that rule out traffic. Tunnels and loopback report `unknown`. */
 const DOWN = ["down", "lowerlayerdown", "notpresent", "dormant"];
 
+/** The hardware address of a tunnel, and on Deno also that of a label such as `eth0:1`. */
+const NO_MAC = "00:00:00:00:00:00";
+
 /** A network interface, as input to `firstAddress`. */
 export interface NetworkInterface {
   /** Its name, as the system spells it: `eth0`, `en0`, `Ethernet 2`. */
@@ -54,7 +57,7 @@ function isDown(name: string, mac: string | undefined): boolean {
     readFileSync(`/sys/class/net/${deviceOf(name)}/${file}`, "utf8").trim();
   try {
     // `/sys` shows the network namespace that mounted it, where another device may have this name.
-    return DOWN.includes(read("operstate")) && read("address") === mac;
+    return DOWN.includes(read("operstate")) && (mac === NO_MAC || read("address") === mac);
   } catch {
     return false;
   }
