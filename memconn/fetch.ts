@@ -66,7 +66,8 @@ export function memFetch(
       const location = isRedirect(response.status) ? response.headers.get("location") : null;
       if (location === null || request.redirect === "manual") {
         await again.drop();
-        return received(decoded(response), { url: request.url, redirected: redirects > 0, signal });
+        const own = request.method === "HEAD" ? withoutBody(response) : decoded(response);
+        return received(own, { url: request.url, redirected: redirects > 0, signal });
       }
       if (request.redirect === "error" || redirects === MAX_REDIRECTS) {
         throw new TypeError(`Cannot fetch ${request.url} as it redirects to ${location}`);
@@ -75,6 +76,12 @@ export function memFetch(
       request = await redirected(request, { status: response.status, location, again });
     }
   };
+}
+
+/** A server sends no body for `HEAD`, whatever its handler returns. */
+function withoutBody(response: Response): Response {
+  response.body?.cancel().catch(() => {});
+  return new Response(null, response);
 }
 
 /** The constructor of `Request` accepts no request of another implementation. */

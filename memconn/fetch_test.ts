@@ -19,6 +19,7 @@ describe("memFetch", () => {
         ["gzip", zlib.gzipSync(text)],
         ["X-Gzip", zlib.gzipSync(text)],
         ["deflate", zlib.deflateSync(text)],
+        ["deflate", zlib.deflateRawSync(text)],
         ["br", zlib.brotliCompressSync(text)],
         ["zstd", zlib.zstdCompressSync(text)],
         ["gzip, br", zlib.brotliCompressSync(zlib.gzipSync(text))],
@@ -28,6 +29,39 @@ describe("memFetch", () => {
       assertEquals([...response.headers.keys()].filter((name) => /g$|h$/.test(name)), []);
       assertEquals(await response.text(), text, coding);
     }
+  });
+
+  it("returns an empty body for an empty compressed one, and for HEAD", async () => {
+    for (const coding of ["gzip", "br", "gzip, deflate"]) {
+      assertEquals(await (await encoded("", coding)).text(), "");
+    }
+    const headers = { "content-encoding": "gzip", "content-length": "23" };
+    const fetch = memFetch(() => new Response(zlib.gzipSync("tea"), { headers }));
+    const response = await fetch("/", { method: "HEAD" });
+    assertEquals([response.body, response.headers.get("content-length")], [null, "23"]);
+  });
+
+  it("decompresses only as fast as the body is read, and passes on a cancel or an error", async () => {
+    const member = zlib.gzipSync(crypto.getRandomValues(new Uint8Array(32_768)));
+    const cancelled = Promise.withResolvers();
+    let pulls = 0;
+    const endless = new ReadableStream({
+      pull: (source) => ++pulls < 2_000 ? source.enqueue(member) : source.close(),
+      cancel: cancelled.resolve,
+    });
+    const reader = (await encoded(endless, "gzip")).body.getReader();
+    await reader.read();
+    // Decoding as much in another response gives this one the time to run ahead.
+    await (await encoded(new Blob(Array(200).fill(member)), "gzip")).arrayBuffer();
+    assertEquals(pulls < 20, true, `${pulls} chunks were pulled`);
+    await reader.cancel();
+    await cancelled.promise;
+
+    const chunks = [member];
+    const broken = new ReadableStream({
+      pull: (source) => chunks.length ? source.enqueue(chunks.pop()) : source.error(new URIError()),
+    }, { highWaterMark: 0 });
+    await assertRejects(async () => await (await encoded(broken, "gzip")).arrayBuffer(), URIError);
   });
 
   it("keeps a body in an unknown coding, and fails the read of a damaged one", async () => {
