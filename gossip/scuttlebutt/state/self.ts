@@ -52,8 +52,8 @@ export class Self {
   compactions = 0;
   /** The highest local version that a peer is known to have. */
   confirmed = 0;
-  /** Whether peers know another process by the local id, and this one may not raise its generation. */
-  hasLostName = false;
+  /** The time of the last claim, unless the node raised its generation above it. */
+  #lostAt = -Infinity;
   readonly #settings: ScuttlebuttSettings;
   readonly #turn: Turn;
   #liveBytes = 0;
@@ -168,6 +168,14 @@ export class Self {
   }
 
   /**
+   * Whether peers know another process by the local id, and this one may not raise its generation.
+   * It lapses without new claims, as those peers may all be gone.
+   */
+  get hasLostName(): boolean {
+    return this.#turn.now - this.#lostAt < RAISES_MS;
+  }
+
+  /**
    * Handles a claim about the local id. A claim beyond anything this node issued comes from another
    * process or is forged, so the local generation is raised above it.
    */
@@ -185,8 +193,8 @@ export class Self {
       this.#raises.shift();
     }
     const maxRaises = left || down ? MAX_RAISES_IF_VACANT : MAX_RAISES;
-    const persistent = this.hasLostName = this.#raises.length >= maxRaises ||
-      generation >= MAX_GENERATION;
+    const persistent = this.#raises.length >= maxRaises || generation >= MAX_GENERATION;
+    this.#lostAt = persistent ? turn.now : -Infinity;
     if (persistent && turn.now - this.#reported < RAISES_MS) return;
     if (persistent) this.#reported = turn.now;
     else {

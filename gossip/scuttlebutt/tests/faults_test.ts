@@ -153,6 +153,20 @@ describe("scuttlebutt() under faults", () => {
     });
   }
 
+  it("a node that lost its name has it again once all who knew its namesake are gone", () => {
+    const w = new FaultWorld({ seed: 1 });
+    const nodes = w.form(3);
+    const all = [...nodes, w.add("n2")];
+    w.join(all[3], [nodes[0]]);
+    w.run(15_000);
+    const loser = all.find(({ core }) => core.stats.hasLostName);
+    for (const one of all) if (one !== loser) w.crash(one);
+    w.run(55_000);
+    assertEquals(loser.core.stats.hasLostName, true);
+    w.run(10_000);
+    assertEquals(loser.core.stats.hasLostName, false);
+  });
+
   for (const keys of [3_000, 9_000]) {
     it(`a leave delivers the last writes of a node with ${keys} large keys`, () => {
       const w = new FaultWorld({ seed: 4 });
