@@ -97,8 +97,10 @@ export async function addressesOf(
   const options = { signal: until, ...isAbsolute && !local && { isAbsolute } };
   const prefersLookup = resolver.prefersLookup === true && !local;
   let needsSecond = true;
-  const runQuery = async (query: Promise<readonly string[]>, mayHidePeers = false) => {
-    const addresses = canonical(await abortable(query, until), family);
+  const runQuery = async (query: () => Promise<readonly string[]>, mayHidePeers = false) => {
+    until.throwIfAborted();
+    // A user's resolver may throw, or return its addresses without a promise.
+    const addresses = canonical(await abortable(Promise.resolve(query()), until), family);
     if (addresses.length === 0) return addresses;
     const isFinal = !mayHidePeers || areOwn(addresses) === false;
     if (isFinal) needsSecond = false;
@@ -107,12 +109,14 @@ export async function addressesOf(
   };
   const byDns = (): Promise<readonly QueryResult[]> =>
     Promise.allSettled([
-      ...(local || family === 6 ? [] : [runQuery(resolver.resolve4(host, options))]),
-      ...(local || family === 4 ? [] : [runQuery(resolver.resolve6(host, options))]),
+      ...(local || family === 6 ? [] : [runQuery(() => resolver.resolve4(host, options))]),
+      ...(local || family === 4 ? [] : [runQuery(() => resolver.resolve6(host, options))]),
     ]);
   const byLookup = (): Promise<readonly QueryResult[]> => {
-    const query = resolver.lookup?.(local ? host.replace(/\.$/, "") : host, options);
-    return Promise.allSettled(query === undefined ? [] : [runQuery(query, prefersLookup)]);
+    const query = () => resolver.lookup!(local ? host.replace(/\.$/, "") : host, options);
+    return Promise.allSettled(
+      resolver.lookup === undefined ? [] : [runQuery(query, prefersLookup)],
+    );
   };
   const first = prefersLookup ? byLookup() : byDns();
   const second = async (): Promise<readonly QueryResult[]> => {

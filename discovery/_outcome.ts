@@ -4,8 +4,8 @@
  * @module
  */
 import { abortable } from "@std/async";
-import { listed } from "../kit/pure/words.ts";
-import type { DiscoverOptions } from "./discovery.ts";
+import { listed, messageOf, shown } from "../kit/pure/words.ts";
+import type { DiscoverOptions, Discovery } from "./discovery.ts";
 
 /** Settles as `promise` does, or rejects with the reason of `signal`, if there is one. */
 export function untilAborted<T>(promise: Promise<T>, signal: AbortSignal | undefined): Promise<T> {
@@ -24,8 +24,28 @@ export class NoRecordsError extends AggregateError {
 
 /** Combines failures into one error whose message lists them. */
 export function allFailed(errors: readonly unknown[], rule: string): AggregateError {
-  const reasons = errors.map((error) => error instanceof Error ? error.message : String(error));
-  return new AggregateError(errors, `${rule}: ${listed(reasons, "; ")}`);
+  return new AggregateError(errors, `${rule}: ${listed(errors.map(messageOf), "; ")}`);
+}
+
+/**
+ * Calls a source that a user may have written. An entry that is no string is reported and skipped.
+ *
+ * @throws {TypeError} When the result is no array.
+ */
+export async function discovered(
+  discovery: Discovery,
+  options: DiscoverOptions = {},
+): Promise<readonly string[]> {
+  const found: unknown = await discovery.discover(options);
+  const misuse = (rule: string, value: unknown): TypeError =>
+    new TypeError(`Cannot discover peers as ${rule}: current value is ${shown(value)}`);
+  if (!Array.isArray(found)) throw misuse("they must come in an array", found);
+  return found.filter((entry) => {
+    if (typeof entry === "string") return true;
+    const error = misuse("each address must be a string", entry);
+    options.onFailure?.(Object.freeze({ source: discovery.source, error, isInvalid: true }));
+    return false;
+  });
 }
 
 /**

@@ -10,6 +10,12 @@ import { guardedAbortController } from "../kit/guard.ts";
 /** How long a node or a member waits for its discovery. */
 export const DISCOVERY_TIMEOUT_MS = 10_000;
 
+/** The share of a call's remaining time that each of its concurrent parts may take. */
+const PART_SHARE = 0.8;
+
+/** The calls of {@link withDeadline}, by the signal that they pass on. */
+const calls = new WeakMap<AbortSignal, DeadlineOptions & { readonly dueMs: number }>();
+
 /** Options of {@link withDeadline}. */
 export interface DeadlineOptions {
   readonly clock: Clock;
@@ -22,8 +28,9 @@ export interface DeadlineOptions {
 /** Calls a source with a signal that aborts at the deadline. It rejects then, even if the source goes on. */
 export async function withDeadline<T>(
   call: (signal: AbortSignal) => Promise<T>,
-  { clock, timeoutMs, signal, onListenerError }: DeadlineOptions,
+  options: DeadlineOptions,
 ): Promise<T> {
+  const { clock, timeoutMs, signal, onListenerError } = options;
   signal?.throwIfAborted();
   const own = guardedAbortController(onListenerError);
   const abort = (): void => own.abort(signal!.reason);
@@ -32,6 +39,7 @@ export async function withDeadline<T>(
     () => own.abort(new Error(`No answer within ${timeoutMs} ms`)),
   );
   signal?.addEventListener("abort", abort);
+  calls.set(own.signal, { ...options, dueMs: clock.now() + timeoutMs });
   try {
     const response = Promise.resolve(call(own.signal));
     response.catch(() => {}); // the source may have aborted the call itself
@@ -40,4 +48,15 @@ export async function withDeadline<T>(
     cancel();
     signal?.removeEventListener("abort", abort);
   }
+}
+
+/**
+ * The deadline of one of several concurrent parts of a call, if that call has a deadline. It is the
+ * earlier one at any depth, so that a silent part does not cost the results of the others.
+ */
+export function partDeadlineOf(signal: AbortSignal | undefined): DeadlineOptions | undefined {
+  const call = signal && calls.get(signal);
+  if (call === undefined) return undefined;
+  const timeoutMs = Math.max(0, Math.round(PART_SHARE * (call.dueMs - call.clock.now())));
+  return { ...call, timeoutMs, signal };
 }

@@ -4,10 +4,10 @@
  * @module
  */
 import { systemClock } from "../kit/clock.ts";
-import { lastResort } from "../kit/logger.ts";
-import { DISCOVERY_TIMEOUT_MS, withDeadline } from "./deadline.ts";
+import { logCallbackError } from "../kit/logger.ts";
+import { DISCOVERY_TIMEOUT_MS, partDeadlineOf, withDeadline } from "./deadline.ts";
 import { misuse } from "./_options.ts";
-import { allFailed } from "./_outcome.ts";
+import { allFailed, discovered } from "./_outcome.ts";
 import type { Discovery } from "./discovery.ts";
 
 /**
@@ -42,6 +42,13 @@ export function joinedPeers(...sources: readonly Discovery[]): Discovery {
     async discover(given = {}) {
       const { signal, onFailure } = given;
       signal?.throwIfAborted();
+      const deadline = partDeadlineOf(signal) ?? {
+        clock: systemClock(),
+        // A caller may have wrapped the signal of its own deadline.
+        timeoutMs: DISCOVERY_TIMEOUT_MS - 2_000,
+        signal,
+        onListenerError: (error) => logCallbackError("an abort listener", error),
+      };
       const pending = sources.map(async (source) => {
         // A source that has reported its parts is not reported again when it throws.
         let reports = 0;
@@ -52,13 +59,10 @@ export function joinedPeers(...sources: readonly Discovery[]): Discovery {
           },
         };
         try {
-          return await withDeadline((signal) => source.discover({ ...given, ...report, signal }), {
-            clock: systemClock(),
-            // Before the caller's own deadline, so that the other sources still count.
-            timeoutMs: DISCOVERY_TIMEOUT_MS - 2_000,
-            signal,
-            onListenerError: (error) => lastResort("error", "an abort listener failed", { error }),
-          });
+          return await withDeadline(
+            (signal) => discovered(source, { ...given, ...report, signal }),
+            deadline,
+          );
         } catch (error) {
           if (reports === 0 && !signal?.aborted) {
             onFailure?.(Object.freeze({ source: source.source, error }));

@@ -8,6 +8,7 @@ import { hostPort, isPort, parseIp, splitHostPort } from "../kit/pure/ip.ts";
 import { addressesOf } from "./_names.ts";
 import { listOf } from "./_options.ts";
 import { allFailed } from "./_outcome.ts";
+import { partDeadlineOf, withDeadline } from "./deadline.ts";
 import type { DiscoverOptions } from "./discovery.ts";
 import { systemResolver } from "./dns_resolver.ts";
 import type { DnsResolver } from "./dns_resolver.ts";
@@ -38,12 +39,19 @@ export interface ResolveAllOptions extends DiscoverOptions {
   readonly isAbsolute?: boolean;
 }
 
-async function resolveOne(text: unknown, options: ResolveAllOptions): Promise<readonly string[]> {
+async function resolveOne(
+  text: unknown,
+  options: ResolveAllOptions,
+  isOneOfMany: boolean,
+): Promise<readonly string[]> {
   const { defaultPort, resolver = systemResolver(), family, signal, isAbsolute = false } = options;
   const hasDefaultPort = defaultPort !== undefined;
   const read = { action: "resolve an address", subject: "it", hasDefaultPort };
   const { host, port = defaultPort! } = readAddress(text, read);
-  const addresses = await addressesOf(host, { resolver, family, signal, isAbsolute });
+  const lookUp = (signal: AbortSignal | undefined): Promise<readonly string[]> =>
+    addressesOf(host, { resolver, family, signal, isAbsolute });
+  const deadline = isOneOfMany && parseIp(host) === undefined ? partDeadlineOf(signal) : undefined;
+  const addresses = await (deadline ? withDeadline(lookUp, deadline) : lookUp(signal));
   return addresses.map((address) => hostPort(address, port));
 }
 
@@ -93,7 +101,9 @@ export async function resolveAll(
     );
   }
   const texts = [...new Set(addressTexts(listOf(addresses)))];
-  const results = await Promise.allSettled(texts.map((text) => resolveOne(text, options)));
+  const results = await Promise.allSettled(
+    texts.map((text) => resolveOne(text, options, texts.length > 1)),
+  );
   signal?.throwIfAborted();
   const found = new Set<string>();
   const errors: unknown[] = [];

@@ -286,6 +286,7 @@ import "../cluster/thread/state_patch_test.ts";
 import "../dashboard/core/differences_test.ts";
 import "../dashboard/core/reading_test.ts";
 import "../dashboard/survey_test.ts";
+import "../discovery/deadline_test.ts";
 import "../discovery/dns_peers_test.ts";
 import "../discovery/file_peers_test.ts";
 import "../discovery/kubernetes/kubernetes_peers_test.ts";

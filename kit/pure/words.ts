@@ -16,6 +16,11 @@ export function wordOf(error: unknown): string {
   }
 }
 
+/** The message of any thrown value, without the error's name. */
+export function messageOf(error: unknown): string {
+  return error instanceof Error ? error.message : wordOf(error);
+}
+
 /** A value as part of a message about it: printable, at most 80 characters and a note. */
 export function shown(value: unknown): string {
   const line = text(value).replace(INVISIBLE, escaped)

@@ -305,8 +305,8 @@ export class Driver {
           effect.bytes,
           effect.replaces === undefined ? undefined : { replaces: effect.replaces },
         );
-        // A user's transport may be asynchronous. Packets may be lost, so its failure ends nothing.
-        if (sent instanceof Promise) sent.catch(() => {});
+        // A user's transport may be asynchronous.
+        if (sent instanceof Promise) sent.catch((error) => this.#host.faulted(error));
         break;
       }
       case "exchange":

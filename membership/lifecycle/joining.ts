@@ -5,8 +5,8 @@
  */
 import { DISCOVERY_TIMEOUT_MS, withDeadline } from "../../discovery/deadline.ts";
 import { logCallbackError } from "../../kit/logger.ts";
-import { NoRecordsError } from "../../discovery/_outcome.ts";
-import type { Discovery } from "../../discovery/discovery.ts";
+import { discovered, NoRecordsError } from "../../discovery/_outcome.ts";
+import type { DiscoverOptions, Discovery } from "../../discovery/discovery.ts";
 import { resolveAll } from "../../discovery/resolve_all.ts";
 import type { Address } from "../../gossip/strategy.ts";
 import { OperationError } from "../driver/driver.ts";
@@ -18,7 +18,7 @@ import type { ResolvedNodeOptions } from "../options.ts";
 import type { LogFields } from "../../kit/logger.ts";
 import { Rejoin, shuffled } from "./rejoin.ts";
 import type { Reports } from "../status/reports.ts";
-import { listed, shown } from "../../kit/pure/words.ts";
+import { listed, messageOf } from "../../kit/pure/words.ts";
 
 /** The result of one peer search. */
 export interface Search {
@@ -116,20 +116,23 @@ export class Joining {
     if (given.length === 0 && discovery === undefined) return emptySearch;
     const failures: string[] = [];
     const unresolved: JoinFailure[] = [];
-    // Partial failures are reported individually; an overall failure would only repeat them.
     const onFailure = ({ source, error }: { source: string; error: unknown }) => {
-      const reason = error instanceof Error ? error.message : String(error);
+      const reason = messageOf(error);
       failures.push(`${source}: ${reason}`);
       if (error instanceof NoRecordsError) return;
       unresolved.push(Object.freeze({ address: source, cause: "lookup", reason }));
     };
     const lookUp = async (
       source: string,
-      query: (signal: AbortSignal) => Promise<readonly string[]>,
+      query: (options: DiscoverOptions) => Promise<readonly string[]>,
     ) => {
-      const before = failures.length;
+      let hasReported = false;
+      const report: typeof onFailure = (failure) => {
+        hasReported = true;
+        onFailure(failure);
+      };
       try {
-        return await withDeadline(query, {
+        return await withDeadline((signal) => query({ signal, onFailure: report }), {
           clock,
           timeoutMs: DISCOVERY_TIMEOUT_MS,
           signal,
@@ -137,21 +140,20 @@ export class Joining {
         });
       } catch (error) {
         signal.throwIfAborted();
-        if (failures.length === before) onFailure({ source, error });
+        // Partial failures are reported individually; an overall failure would only repeat them.
+        if (!hasReported) onFailure({ source, error });
         return [];
       }
     };
-    const settings = { onFailure, ...(resolver === undefined ? {} : { resolver }) };
+    const resolve = (source: string, texts: readonly string[]) =>
+      lookUp(source, (options) => resolveAll(texts, { ...options, ...(resolver && { resolver }) }));
     const responses = await Promise.all([
       // Each by itself, so that a lookup that hangs costs no other seed.
-      ...given.map((seed) => lookUp(seed, (signal) => resolveAll([seed], { ...settings, signal }))),
-      discovery === undefined ? [] : lookUp(discovery.source, async (signal) => {
-        const found: unknown = await discovery.discover({ signal, onFailure });
-        if (Array.isArray(found)) return await resolveAll(found, { ...settings, signal });
-        throw new TypeError(
-          `Cannot discover peers as they must come in an array: current value is ${shown(found)}`,
-        );
-      }),
+      ...given.map((seed) => resolve(seed, [seed])),
+      discovery === undefined
+        ? []
+        : lookUp(discovery.source, (options) => discovered(discovery, options))
+          .then((found) => resolve(discovery.source, found)),
     ]);
     const found = [...new Set(responses.flat())];
     const addresses = found.filter((address) => !this.#host.isOwn(address));

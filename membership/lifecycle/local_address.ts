@@ -4,12 +4,17 @@
  *
  * @module
  */
+import { DISCOVERY_TIMEOUT_MS, withDeadline } from "../../discovery/deadline.ts";
 import { resolveAll } from "../../discovery/resolve_all.ts";
 import type { Address } from "../../gossip/strategy.ts";
+import { logCallbackError } from "../../kit/logger.ts";
 import { hostPort, isUnspecified, parseIp, splitHostPort } from "../../kit/pure/ip.ts";
 import { listed, wordOf } from "../../kit/pure/words.ts";
 import type { ResolvedNodeOptions } from "../options.ts";
 import type { Reports } from "../status/reports.ts";
+
+/** Longer than for a seed, as the start fails and nothing tries again. */
+const RESOLVE_TIMEOUT_MS = 3 * DISCOVERY_TIMEOUT_MS;
 
 /** Dependencies of {@link LocalAddress}. */
 export interface LocalAddressHost {
@@ -56,17 +61,24 @@ export class LocalAddress {
    * @throws {Error} When the name has no address that peers can dial; or the signal's reason.
    */
   async resolve(action: string, signal: AbortSignal): Promise<void> {
-    const { advertiseAddr, resolver } = this.#options;
+    const { advertiseAddr, resolver, clock } = this.#options;
     const fail = (reason: string, options?: ErrorOptions) =>
       new Error(
         `Cannot ${action} as 'advertiseAddr' must resolve to an address that peers can dial: current value is ${advertiseAddr} (${reason})`,
         options,
       );
     let failure: unknown;
-    const found = await resolveAll([advertiseAddr], {
+    const lookUp = (signal: AbortSignal) =>
+      resolveAll([advertiseAddr], {
+        signal,
+        onFailure: ({ error }) => void (failure = error),
+        ...(resolver === undefined ? {} : { resolver }),
+      });
+    const found = await withDeadline(lookUp, {
+      clock,
+      timeoutMs: RESOLVE_TIMEOUT_MS,
       signal,
-      onFailure: ({ error }) => void (failure = error),
-      ...(resolver === undefined ? {} : { resolver }),
+      onListenerError: (error) => logCallbackError("an abort listener", error),
     }).catch((error: unknown) => {
       signal.throwIfAborted();
       throw fail(wordOf(failure ?? error), { cause: error });

@@ -3,12 +3,11 @@
  *
  * @module
  */
-import { DISCOVERY_TIMEOUT_MS } from "../../../discovery/deadline.ts";
+import { discovered } from "../../../discovery/_outcome.ts";
+import { DISCOVERY_TIMEOUT_MS, withDeadline } from "../../../discovery/deadline.ts";
 import type { Faults } from "../../../kit/faults.ts";
-import { guardedAbortController } from "../../../kit/guard.ts";
 import { hostname } from "node:os";
 import type { DiscoverOptions, Discovery, DiscoveryFailure } from "../../../discovery/discovery.ts";
-import { abortable } from "@std/async";
 import type { Clock } from "../../../kit/clock.ts";
 import { hostPort, parseIp, splitHostPort } from "../../../kit/pure/ip.ts";
 import type { Logger } from "../../../kit/logger.ts";
@@ -89,14 +88,13 @@ export class SeedList {
   async #list(): Promise<void> {
     const { clock, logger, seeds, discovery, addr, hasQuorum, listed, resolve = bySystem } =
       this.#options;
-    const abort = guardedAbortController((error) =>
-      logger.error("an abort listener failed", { error })
-    );
-    const { signal } = abort;
-    const cancel = clock.setTimer(
-      DISCOVERY_TIMEOUT_MS,
-      () => abort.abort(new Error(`No answer within ${DISCOVERY_TIMEOUT_MS} ms`)),
-    );
+    const abort = new AbortController();
+    const deadline = {
+      clock,
+      timeoutMs: DISCOVERY_TIMEOUT_MS,
+      signal: abort.signal,
+      onListenerError: (error: unknown) => logger.error("an abort listener failed", { error }),
+    };
     this.#cancel = () => abort.abort();
     const failing = new Set<string>();
     let mistake: string | undefined;
@@ -106,18 +104,17 @@ export class SeedList {
       if (isChange) logger.warn("could not look for members; trying again", { source, error });
       failing.add(source);
     };
-    const ask = (source: string, act: () => Promise<unknown>) =>
-      abortable(act(), signal).catch((error) => onFailure({ source, error }));
+    const ask = (source: string, act: (signal: AbortSignal) => Promise<unknown>) =>
+      withDeadline(act, deadline).catch((error) => onFailure({ source, error }));
     await Promise.all([
       ...seeds.filter((seed) => this.#isName(seed)).map((seed) =>
-        ask(seed, async () => this.#note(seed, await resolve(seed, { signal })))
+        ask(seed, async (signal) => this.#note(seed, await resolve(seed, { signal })))
       ),
-      discovery && ask(discovery.source, async () => {
+      discovery && ask(discovery.source, async (signal) => {
         const found = await withPort(discovery, addr).discover({ signal, onFailure });
         this.#discovered = found;
       }),
     ]);
-    cancel();
     this.#listing = undefined;
     if (this.#stopped) return;
     for (const source of this.#failing) {
@@ -203,7 +200,7 @@ export function withPort(discovery: Discovery, own: string): Discovery {
   return {
     source: discovery.source,
     discover: async (options) =>
-      (await discovery.discover(options)).map((addr) => {
+      (await discovered(discovery, options)).map((addr) => {
         const split = splitHostPort(addr);
         return split === undefined || split.port !== undefined
           ? addr
