@@ -65,3 +65,10 @@ describe("a source of joinedPeers() that returns a wrong type", () => {
     });
   }
 });
+
+describe("a user's resolver", () => {
+  it("may throw for one family, and answer for the other without a promise", async () => {
+    const own = { resolve4: () => ["10.0.0.1"], resolve6: FAULTS.throws };
+    assertEquals(await staticPeers(["a.test:80"], { resolver: own }).discover(), [PEER]);
+  });
+});

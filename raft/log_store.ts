@@ -185,7 +185,10 @@ export interface SnapshotOrigin {
   readonly term: Term;
 }
 
-/** Stores snapshots of the state machine. */
+/**
+ * Stores snapshots of the state machine. A node gives up on `create`, `receive`, `read` or a call of
+ * their result after five minutes, and tries again later.
+ */
 export interface SnapshotStore {
   /**
    * Verifies the stored snapshots and returns them, newest first. Discards incomplete ones, but may

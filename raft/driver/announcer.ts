@@ -8,6 +8,7 @@ import { guardListeners } from "../../kit/guard.ts";
 import { TypedEventTarget } from "../../kit/typed_event_target.ts";
 import { lastResort, type LogFields, LogThrottle } from "../../kit/logger.ts";
 import { Tally } from "../../kit/pure/tally.ts";
+import { messageOf } from "../../kit/pure/words.ts";
 import { Watchers } from "../../kit/watch.ts";
 import { UnreachableError } from "../../transport/transport.ts";
 import type { NodeId } from "../core/entry.ts";
@@ -61,7 +62,7 @@ export class Announcer {
   failed(summary: string, error: unknown, needsOperator: boolean = false): void {
     this.#warn(summary, summary, { error }, needsOperator);
     this.refusals.add("snapshot");
-    const detail = `${summary}: ${error instanceof Error ? error.message : error}`;
+    const detail = `${summary}: ${messageOf(error)}`;
     this.events.dispatchEvent(
       new CustomEvent("refused", { detail: { reason: "snapshot", detail } }),
     );

@@ -12,6 +12,7 @@ import { Durations } from "../../kit/pure/durations.ts";
 import { LostResult } from "./lost_result.ts";
 import { jsonResults, type SessionLimits, Sessions, type SessionSlot } from "./sessions.ts";
 import { snapshotHead, splitSnapshot } from "./snapshot_layout.ts";
+import { assertEmpty, chunksOf, isGeneratorFunction, isPromise } from "./state_machine_checks.ts";
 
 /** The result of a command whose session was evicted. */
 export const SESSION_EXPIRED: unique symbol = Symbol("session expired");
@@ -141,6 +142,11 @@ export class Applier<Result> {
     return this.#jobs.slice(this.#head).filter(({ type }) => type === "restore").length;
   }
 
+  /** Whether a snapshot waits for its turn. */
+  get hasWaitingCapture(): boolean {
+    return this.#captures.length > 0;
+  }
+
   /** The number of client sessions. */
   get sessions(): number {
     return this.#sessions.size;
@@ -154,7 +160,8 @@ export class Applier<Result> {
     try {
       const { sessions, rest } = await splitSnapshot(source);
       if (meta.index > this.#appliedOnDisk) {
-        await this.#options.stateMachine.restore(rest, { index: meta.index });
+        const restored = this.#options.stateMachine.restore(rest, { index: meta.index });
+        await (isPromise(restored) ? restored : assertEmpty(rest));
       }
       this.#sessions.restore(sessions);
     } finally {
@@ -394,24 +401,4 @@ interface SessionCommand {
   readonly sameAs?: number;
   /** Set for a command that is applied. */
   readonly slot?: SessionSlot;
-}
-
-/** A failed `snapshot()` has changed no state, so it fails only the reading of its chunks. */
-function chunksOf(stateMachine: Pick<StateMachine, "snapshot">): Captured["chunks"] {
-  try {
-    const chunks = stateMachine.snapshot();
-    if (isPromise(chunks)) chunks.then(undefined, () => {}); // reading it reports the mistake
-    return chunks;
-  } catch (error) {
-    return { [Symbol.asyncIterator]: () => ({ next: () => Promise.reject(error) }) };
-  }
-}
-
-/** Whether a function's body first runs when its result is iterated. Works across realms. */
-function isGeneratorFunction(method: unknown): boolean {
-  return Object.prototype.toString.call(method).endsWith("GeneratorFunction]");
-}
-
-function isPromise<T>(value: T | Promise<T>): value is Promise<T> {
-  return typeof (value as Promise<T> | undefined)?.then === "function";
 }

@@ -33,6 +33,7 @@ import { LostResult } from "./lost_result.ts";
 import type { Committed, Pending, ProposalSink } from "./pending.ts";
 import { failProposal } from "./proposals.ts";
 import type { PendingRead } from "./reads.ts";
+import { MAX_CHUNK_WAIT_MS } from "./snapshot_chunks.ts";
 
 interface AbortableSink<Result> extends ProposalSink<Result> {
   /** Removes the abort listener. */
@@ -137,14 +138,23 @@ export class Calls<Result> {
   }
 
   snapshot({ signal }: { readonly signal?: AbortSignal }): Promise<SnapshotMeta> {
-    const { down, snapshots } = this.#runtime;
+    const { down, snapshots, applier, options: { clock } } = this.#runtime;
     return new Promise((resolve, reject) => {
       if (down !== undefined) return reject(new Error(`Cannot take a snapshot (${down})`));
       if (signal?.aborted) return reject(signal.reason);
       const abort = () => reject(signal?.reason);
       signal?.addEventListener("abort", abort, { once: true });
-      snapshots.take().then(resolve, reject)
-        .finally(() => signal?.removeEventListener("abort", abort));
+      // Once the state is captured, the snapshot has deadlines of its own.
+      const cancel = clock.setTimer(MAX_CHUNK_WAIT_MS, () => {
+        if (!applier.hasWaitingCapture) return;
+        reject(
+          new Error(`Cannot take a snapshot as ${this.#stall() ?? "the state machine is busy"}`),
+        );
+      });
+      snapshots.take().then(resolve, reject).finally(() => {
+        cancel();
+        signal?.removeEventListener("abort", abort);
+      });
     });
   }
 

@@ -8,6 +8,7 @@ import type { Clock } from "../../kit/clock.ts";
 import { DeadlineTimer, isStall } from "../../kit/scheduling/deadline_timer.ts";
 import type { RaftCoreContract, RaftEffect, RaftInput } from "../core/contract.ts";
 import { Durations } from "../../kit/pure/durations.ts";
+import { wordOf } from "../../kit/pure/words.ts";
 import type { LogStore, Persist } from "../log_store.ts";
 
 /** An effect that the driver delegates to `perform`. */
@@ -203,6 +204,6 @@ export class RaftDriver {
   #halt(cause: unknown): void {
     if (this.#state === "stopped") return;
     this.stop();
-    this.#options.halted(cause instanceof Error ? cause : new Error(String(cause)));
+    this.#options.halted(cause instanceof Error ? cause : new Error(wordOf(cause)));
   }
 }

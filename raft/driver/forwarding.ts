@@ -12,6 +12,10 @@ import { type CommandSession, decodeCommand, encodeCommand } from "./command.ts"
 import { Deadlines, type Pending, type ProposalSink } from "./pending.ts";
 import { failProposal } from "./proposals.ts";
 
+/** A leader's rejection carries only a reason. */
+const OVERLOADED =
+  "the leader refused it as overloaded: its queue is full, or its snapshots fail, as its status.snapshotError would say";
+
 /** Options of {@link Forwarding}. */
 export interface ForwardingOptions<Result> {
   readonly clock: Clock;
@@ -38,6 +42,8 @@ interface Forward<Result> {
   maybeInSnapshot: boolean;
   sent: number;
   refused: number;
+  /** Whether the last rejection was `overloaded`. */
+  wasOverloaded?: boolean;
   /** The response timeout of the next attempt. */
   backoffMs: number;
   retryAt: number;
@@ -139,6 +145,7 @@ export class Forwarding<Result> {
     const forward = this.#pending.get(request);
     if (forward === undefined || forward.pending.settled) return;
     forward.refused++;
+    forward.wasOverloaded = reason === "overloaded";
     forward.pending.appended = forward.sent > forward.refused;
     if (reason === "tooLarge") {
       failProposal(
@@ -301,10 +308,11 @@ export class Forwarding<Result> {
     for (const [request, forward] of this.#pending) {
       const { pending } = forward;
       if (!pending.settled) {
+        const detail = forward.wasOverloaded ? OVERLOADED : undefined;
         if (pending.doneBy <= now) {
-          failProposal(pending, pending.appended ? "unknown" : "not-proposed", "timeout");
+          failProposal(pending, pending.appended ? "unknown" : "not-proposed", "timeout", detail);
         } else if (!pending.appended && pending.enqueueBy <= now) {
-          failProposal(pending, "not-proposed", "enqueueTimeout");
+          failProposal(pending, "not-proposed", "enqueueTimeout", detail);
         } else {
           if (forward.retryAt <= now) {
             forward.backoffMs *= 2; // back off to spare a slow group

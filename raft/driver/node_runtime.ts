@@ -29,6 +29,9 @@ import { Proposals } from "./proposals.ts";
 import { Reads } from "./reads.ts";
 import { type KnownConfig, memberAsOf, removalOf } from "./removal.ts";
 import { Snapshots } from "./snapshots.ts";
+import { warnIfSlow } from "./slow_calls.ts";
+import { TimedStore } from "./timed_store.ts";
+import { wordOf } from "../../kit/pure/words.ts";
 import { withSecret } from "./secret.ts";
 import { microtask } from "../../kit/scheduling/microtask.ts";
 
@@ -61,6 +64,7 @@ export class NodeRuntime<Result> {
   entriesApplied = 0;
   transfer: PendingTransfer | undefined;
   #state: "running" | "halted" | "closed" = "running";
+  readonly #stopped = new AbortController();
   #token = 0;
   /** The configuration at the applied index. */
   #applied: KnownConfig;
@@ -82,9 +86,15 @@ export class NodeRuntime<Result> {
     this.#applied = opened.snapshot ?? { config: emptyConfig, configIndex: 0 };
     this.storages = new MemberStorages({
       known: opened.knownStorages,
-      remember: (storages) => options.log.remember(storages),
+      remember: (storages) => {
+        const remembered = options.log.remember(storages);
+        return warnIfSlow(options, "the log store's remember()", remembered, this.#stopped.signal);
+      },
       failed: (error) =>
-        this.announcer.refuse("storage", `could not persist the members' storage IDs: ${error}`),
+        this.announcer.refuse(
+          "storage",
+          `could not persist the members' storage IDs: ${wordOf(error)}`,
+        ),
     }, this.view);
     this.transport = this.#createTransport(feed, opened);
     this.driver = new RaftDriver({
@@ -120,6 +130,7 @@ export class NodeRuntime<Result> {
       id,
       clock,
       store: options.snapshots,
+      timed: new TimedStore(options.snapshots, clock),
       log: options.log,
       applier,
       feed,
@@ -170,9 +181,21 @@ export class NodeRuntime<Result> {
     const { log, snapshots, stateMachine, maxBatchCommands } = options;
     let runtime: NodeRuntime<Result> | undefined;
     try {
-      const recovered = await log.open(() => snapshots.open());
-      const appliedOnDisk = await readAppliedOnDisk(stateMachine, recovered);
-      const opened = await bootstrapLog(options, recovered);
+      const recovered = await warnIfSlow(
+        options,
+        "open() of the log store or the snapshot store",
+        log.open(() => snapshots.open()),
+      );
+      const appliedOnDisk = await warnIfSlow(
+        options,
+        "the state machine's appliedIndexOnDisk()",
+        readAppliedOnDisk(stateMachine, recovered),
+      );
+      const opened = await warnIfSlow(
+        options,
+        "the log store's persist()",
+        bootstrapLog(options, recovered),
+      );
       const applier = new Applier<Result>({
         clock: options.clock,
         defer: options.defer,
@@ -188,7 +211,11 @@ export class NodeRuntime<Result> {
       });
       const { snapshot } = opened;
       if (snapshot !== undefined) {
-        await applier.begin(snapshot, () => snapshots.read(snapshot.id));
+        const timed = new TimedStore(snapshots, options.clock);
+        const restored = applier.begin(snapshot, () => timed.read(snapshot.id));
+        await warnIfSlow(options, "the state machine's restore()", restored).finally(() =>
+          timed.stop()
+        );
       }
       runtime = new NodeRuntime(options, opened, applier);
       runtime.transport.serve();
@@ -227,6 +254,7 @@ export class NodeRuntime<Result> {
   /** Fails all pending calls. Nothing is acknowledged afterwards. */
   #stop(reason: "closed" | "halted"): void {
     this.#state = reason;
+    this.#stopped.abort();
     this.#cancelDiscovery();
     this.driver.stop();
     this.applier.close();
@@ -333,7 +361,7 @@ export class NodeRuntime<Result> {
         this.applier.push(effect.entries);
         break;
       case "restore":
-        this.applier.restore(effect.meta, () => this.options.snapshots.read(effect.meta.id));
+        this.applier.restore(effect.meta, () => this.snapshots.open(effect.meta));
         break;
       case "sendSnapshot":
         void this.snapshots.send(effect);

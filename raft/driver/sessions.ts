@@ -146,7 +146,7 @@ export class Sessions<Result> {
   storeResult(slot: SessionSlot, result: Result): LostResult | undefined {
     try {
       const rule = "Cannot store a result as 'results.encode' must return";
-      slot.result = viewedBytes(this.#codec.encode(result), rule);
+      slot.result = viewedBytes(this.#codec.encode(result), rule).slice(); // it may reuse its buffer
       return undefined;
     } catch (error) {
       return slot.result = LostResult.of(error);
@@ -156,7 +156,10 @@ export class Sessions<Result> {
   #decode(stored: Uint8Array | LostResult): Result | LostResult {
     if (stored instanceof LostResult) return stored;
     try {
-      return this.#codec.decode(stored);
+      const result = this.#codec.decode(stored.slice()); // the result may be a view of it
+      if (!(result instanceof Promise)) return result;
+      result.catch(() => {});
+      throw new TypeError("Cannot read a result as 'results.decode' must not return a promise");
     } catch (error) {
       return LostResult.of(error);
     }

@@ -5,6 +5,7 @@
  */
 import { abortable } from "@std/async";
 import type { Clock } from "../../kit/clock.ts";
+import { pause } from "../../kit/scheduling/clock_waits.ts";
 import type { RaftEffect, RaftInput } from "../core/contract.ts";
 import type { ClusterConfig, Index, NodeId, SnapshotMeta } from "../core/entry.ts";
 import type { LogStore, SnapshotSource, SnapshotStore } from "../log_store.ts";
@@ -15,13 +16,15 @@ import { Durations } from "../../kit/pure/durations.ts";
 import { exponentialBackoffMs } from "../../kit/pure/backoff.ts";
 import { wordOf } from "../../kit/pure/words.ts";
 import { copyChunks } from "./snapshot_chunks.ts";
-import { watchedRead } from "./watched_read.ts";
+import type { TimedStore } from "./timed_store.ts";
+import { retriedRead, watchedRead } from "./watched_read.ts";
 
 /** Options of {@link Snapshots}. */
 export interface SnapshotsOptions {
   readonly id: NodeId;
   readonly clock: Clock;
-  readonly store: SnapshotStore;
+  readonly store: Pick<SnapshotStore, "latest" | "retain">;
+  readonly timed: TimedStore;
   readonly log: LogStore;
   readonly applier: Pick<Applier<never>, "capture" | "position" | "waitingRestores">;
   readonly feed: (input: RaftInput) => void;
@@ -56,10 +59,12 @@ export interface SnapshotsOptions {
 const MAX_POSTPONED = 8;
 /** While snapshots fail, the multiples of `everyBytes` at which the log takes no more proposals, and no more entries. */
 const [MAX_PROPOSED, MAX_REPLICATED] = [8, 16];
+/** About the memory that holds one entry, so that a log of tiny commands reaches those bounds too. */
+const MIN_ENTRY_BYTES = 256;
 /** Each has a file, and a stalled state machine restores none. */
 const MAX_WAITING_RESTORES = 2;
 /** The backoff after a failed snapshot, which may have cost as much as one that succeeds. */
-const MIN_RETRY_MS = 1_000;
+const retryDelayMs = (count: number): number => exponentialBackoffMs(1_000, count, MAX_BACKOFF_MS);
 
 /**
  * The backoff after a failed transfer, doubled on each failure. The receiver's disk may be full.
@@ -163,7 +168,7 @@ export class Snapshots {
   /** Performs a `sendSnapshot` effect. */
   async send({ to, term, atLeast }: Extract<RaftEffect, { type: "sendSnapshot" }>): Promise<void> {
     if (this.#sending.has(to)) return; // the current transfer will report its outcome
-    const { id, clock, store, send, feed, failed } = this.#options;
+    const { id, clock, store, timed, send, feed, failed } = this.#options;
     const backoff = this.#backoffs.get(to);
     if (backoff !== undefined && clock.now() < backoff.until) {
       return feed({ type: "snapshotSent", node: to, ok: false }); // retried on a later heartbeat
@@ -184,7 +189,7 @@ export class Snapshots {
       await send(
         message,
         (offset) =>
-          watchedRead(() => store.read(meta.id, { offset }), (error) => {
+          watchedRead(() => timed.read(meta.id, { offset }), (error) => {
             isUnreadable = true;
             // Otherwise another transfer has found the damage, and the file is replaced already.
             if (this.#counts.taken === taken) this.#replace(meta, error);
@@ -206,7 +211,7 @@ export class Snapshots {
 
   /** Chooses the destination of an incoming snapshot. */
   async begin({ from, term, meta }: SnapshotMessage): Promise<SnapshotDestination> {
-    const { store, applier } = this.#options;
+    const { store, timed, applier } = this.#options;
     if (this.#closed) return { type: "refused", detail: "The node is closed" };
     if (meta.index <= applier.position.index || store.latest(meta.index)?.id === meta.id) {
       return { type: "held" };
@@ -214,7 +219,7 @@ export class Snapshots {
     if (applier.waitingRestores >= MAX_WAITING_RESTORES) {
       return { type: "refused", detail: "The state machine has yet to restore earlier snapshots" };
     }
-    return { type: "sink", sink: await store.receive(meta, { leader: from, term }) };
+    return { type: "sink", sink: await timed.receive(meta, { leader: from, term }) };
   }
 
   /** Reports that a received snapshot is durable. */
@@ -223,6 +228,15 @@ export class Snapshots {
     this.#counts.received++;
     this.#options.stored(message.meta, message.from);
     this.#options.feed({ type: "snapshotReceived", message });
+  }
+
+  /** Opens a received snapshot to restore it. */
+  open({ id }: SnapshotMeta): Promise<SnapshotSource> {
+    const { clock, timed, failed } = this.#options;
+    return retriedRead(() => timed.read(id), this.#stopped.signal, (error, count) => {
+      failed("could not read a received snapshot", error);
+      return pause(clock, retryDelayMs(count), this.#stopped.signal);
+    });
   }
 
   /** Records a completed restore. */
@@ -250,11 +264,14 @@ export class Snapshots {
   /** Stops taking and sending snapshots. */
   close(): void {
     this.#failure?.cancelRetry();
+    this.#options.timed.stop();
     this.#stopped.abort(new Error("Cannot take a snapshot as the node has stopped"));
   }
 
   #isFailingAt(multiple: number): boolean {
-    return this.#failure !== undefined && this.#bytes > multiple * this.#options.everyBytes;
+    if (this.#failure === undefined) return false;
+    const bytes = Math.max(this.#bytes, this.#entries * MIN_ENTRY_BYTES);
+    return bytes > multiple * this.#options.everyBytes;
   }
 
   /** Retries by a timer, since no entry may be applied until a snapshot has succeeded. */
@@ -263,12 +280,8 @@ export class Snapshots {
     const count = this.#failure?.count ?? 0;
     this.#failure?.cancelRetry();
     const retry = (): void => void this.take().catch(() => {});
-    const delayMs = exponentialBackoffMs(MIN_RETRY_MS, count, MAX_BACKOFF_MS);
-    this.#failure = {
-      text: wordOf(error),
-      count: count + 1,
-      cancelRetry: clock.setTimer(delayMs, retry),
-    };
+    const cancelRetry = clock.setTimer(retryDelayMs(count), retry);
+    this.#failure = { text: wordOf(error), count: count + 1, cancelRetry };
     failed("could not take a snapshot", error);
   }
 
@@ -313,7 +326,7 @@ export class Snapshots {
   }
 
   async #take(): Promise<SnapshotMeta> {
-    const { applier, clock, config: appliedConfig, store, feed, stored } = this.#options;
+    const { applier, clock, config: appliedConfig, store, timed, feed, stored } = this.#options;
     const { captured, meta } = await new Promise<{ captured: Captured; meta: SnapshotMeta }>(
       (resolve) => {
         applier.capture((captured) => {
@@ -342,13 +355,17 @@ export class Snapshots {
     }
     const startedAt = clock.now();
     try {
-      const sink = await store.create(meta);
+      const sink = await timed.create(meta);
       try {
         await sink.write(captured.head);
         const { signal } = this.#stopped;
         await copyChunks(captured.chunks, (chunk) => sink.write(chunk), { clock, signal });
         captured.release(); // commands need not wait for the sync
         await sink.commit();
+        // The log would be compacted behind nothing.
+        if (store.latest(meta.index) === undefined) {
+          throw new Error("the snapshot store does not list the snapshot that it has committed");
+        }
       } catch (error) {
         captured.release(); // the store may hang in this too
         await sink.abort();

@@ -2,95 +2,10 @@
 import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { describe, it } from "node:test";
 import { SILENT } from "../../kit/logger.ts";
-import { fail, FAULTS, misbehaving } from "../../tests/support/user_code.ts";
+import { fail } from "../../tests/support/user_code.ts";
 import { MAX_CHUNK_WAIT_MS } from "../driver/snapshot_chunks.ts";
-import { Group, initialVoters, Journal, line, refused } from "./_harness_nodes.ts";
-
-const alone = { bootstrap: initialVoters(["a"]), logger: SILENT };
-const session = (sequence) => ({ session: { client: "c", sequence } });
-
-async function withGroup(run) {
-  const group = new Group();
-  await run(group).finally(() => group.close());
-}
-
-/** Starts one node, in which a method misbehaves while `fault.isOn`. */
-async function startFaulty(group, part, method, misbehave, options = {}) {
-  const fault = { isOn: false, calls: 0 };
-  const wrap = (target) => misbehaving(target, method, misbehave, fault);
-  const journal = new Journal();
-  const codec = { encode: (n) => line(`${n}`), decode: (bytes) => Number(bytes[0] - 48) };
-  const parts = {
-    stateMachine: () => ({ stateMachine: wrap(journal) }),
-    results: () => ({ stateMachine: Object.assign(journal, { results: wrap(codec) }) }),
-    log: () => ({ wrapLog: wrap }),
-    snapshots: () => ({ wrapSnapshots: wrap }),
-    transport: () => ({ transport: wrap(group.transport("a:1")) }),
-  };
-  const node = await group.start("a", { ...alone, ...parts[part](), ...options });
-  await group.leader();
-  await group.time.value(node.barrier());
-  fault.isOn = true;
-  return { node, fault };
-}
-
-describe("RaftNode with users' code that misbehaves", () => {
-  const harmless = [
-    ["stateMachine", "snapshot"],
-    ["results", "encode"],
-    ["snapshots", "create"],
-    ["snapshots", "retain"],
-    ["log", "compact"],
-    ["snapshots", "close"],
-    ["transport", "close"],
-  ];
-  for (const [name, misbehave] of Object.entries(FAULTS)) {
-    for (const [part, method] of harmless) {
-      it(`commits and restarts although ${part}.${method}() ${name}`, () =>
-        withGroup(async (group) => {
-          const limits = { snapshotEntries: 4, trailingEntries: 0 };
-          const { node, fault } = await startFaulty(group, part, method, misbehave, limits);
-          const lines = [..."abcdefghi"];
-          for (const [at, text] of lines.entries()) {
-            await group.time.value(node.propose(line(text), session(at + 1)));
-          }
-          await group.time.settled(group.stop("a"));
-          assertEquals([node.failure, fault.calls > 0], [undefined, true]);
-          await group.start("a", { ...alone, transport: group.transport("a:2") });
-          await group.agree(lines);
-        }));
-    }
-
-    for (const [part, method] of [["transport", "dial"], ["logger", "debug"]]) {
-      it(`replicates although one member's ${part}.${method}() ${name}`, () =>
-        withGroup(async (group) => {
-          const options = { bootstrap: initialVoters(["a", "b", "c"]), logger: SILENT };
-          const fault = { isOn: true, calls: 0 };
-          const target = part === "logger" ? { ...SILENT } : group.transport("a:1");
-          const a = await group.start("a", {
-            ...options,
-            [part]: misbehaving(target, method, misbehave, fault),
-          });
-          for (const id of "bc") await group.start(id, options);
-          await group.time.value((await group.leader()).propose(line("a")));
-          await group.time.pass(1_000);
-          assertEquals([a.failure, fault.calls > 0], [undefined, true]);
-          fault.isOn = false;
-          await group.agree(["a"]);
-        }));
-    }
-
-    for (const [part, method] of [["stateMachine", "apply"], ["log", "persist"]]) {
-      it(`halts or names the cause if ${part}.${method}() ${name}`, () =>
-        withGroup(async (group) => {
-          const { node } = await startFaulty(group, part, method, misbehave, { timeoutMs: 500 });
-          const { reason, message } = await refused(group, node.propose(line("a")));
-          assertEquals(reason, name === "never settles" ? "timeout" : "halted");
-          if (reason === "timeout") assertStringIncludes(message, `${method}() has not ended`);
-        }));
-    }
-  }
-});
+import { Journal, line, refused } from "./_harness_nodes.ts";
+import { alone, session, startFaulty, withGroup } from "./_harness_user_code.ts";
 
 describe("a snapshot that fails", () => {
   it("is retried with a backoff, and stops proposals at eight times snapshotBytes", () =>
@@ -116,6 +31,36 @@ describe("a snapshot that fails", () => {
       await group.time.until("it is taken", () => node.status.snapshot);
       assertEquals(node.status.snapshotError, undefined);
       await group.time.value(node.propose(command));
+    }));
+
+  it("stops proposals early if their many entries take more memory than their bytes", () =>
+    withGroup(async (group) => {
+      const limits = { snapshotBytes: 1_024, snapshotEntries: 4 };
+      const { node } = await startFaulty(group, "stateMachine", "snapshot", fail, limits);
+      for (let i = 0; i < 40; i++) await group.time.settled(node.propose(line("a")));
+      assertEquals(node.status.lastIndex, 33);
+    }));
+
+  it("is pointed to when a follower forwards a proposal to that leader", () =>
+    withGroup(async (group) => {
+      const options = { snapshotBytes: 1_000, forwardProposals: true, timeoutMs: 500 };
+      await group.bootstrap(["a", "b", "c"], { logger: SILENT, ...options });
+      const leader = await group.leader();
+      group.members.get(leader.id).journal.snapshot = fail;
+      for (let i = 0; i < 9; i++) await group.time.settled(leader.propose(new Uint8Array(999)));
+      const { message } = await refused(group, group.others(leader)[0].propose(line("a")));
+      assertStringIncludes(message, "status.snapshotError");
+    }));
+
+  it("is one that waits five minutes for apply(), as far as its caller is concerned", () =>
+    withGroup(async (group) => {
+      const never = () => new Promise(() => {});
+      const slow = { heartbeatIntervalMs: 5_000, electionTimeoutMs: 20_000 };
+      const { node } = await startFaulty(group, "stateMachine", "apply", never, slow);
+      await refused(group, node.propose(line("a")));
+      const taken = node.snapshot().catch(({ message }) => message);
+      for (let ms = 30_000; ms < MAX_CHUNK_WAIT_MS; ms += 30_000) await group.time.pass(30_000);
+      assertStringIncludes(await group.time.value(taken), "apply() has not ended");
     }));
 
   it("ends after five minutes without a chunk, and lets commands go on", () =>
@@ -222,6 +167,23 @@ describe("the default codec of results", () => {
         assertEquals((await group.time.value(propose())).result, result);
         if (at < kept.length) assertEquals((await group.time.value(propose())).result, result);
         else assertEquals((await refused(group, propose())).reason, "resultLost");
+      }
+    }));
+});
+
+describe("a user's codec of results", () => {
+  it("may reuse its buffer, and return a view that the caller changes", () =>
+    withGroup(async (group) => {
+      const scratch = new Uint8Array(1);
+      const results = { encode: (bytes) => (scratch.set(bytes), scratch), decode: (same) => same };
+      const apply = (commands) => commands.map(({ command }) => command.slice());
+      const stateMachine = Object.assign(new Journal(), { apply, results });
+      const node = await group.start("a", { ...alone, stateMachine });
+      await group.leader();
+      for (const n of [1, 2, 1, 1, 2]) {
+        const { result } = await group.time.value(node.propose(Uint8Array.of(n), session(n)));
+        assertEquals(result, Uint8Array.of(n));
+        result.fill(0);
       }
     }));
 });

@@ -57,7 +57,7 @@ export class FileSnapshotStore implements SnapshotStore {
   readonly #onCorrupt: FileSnapshotStoreOptions["onCorrupt"];
   readonly #stored = new Map<string, SnapshotMeta>();
   readonly #unfinished = new Set<UnfinishedFile>();
-  readonly #opening = new Set<Promise<UnfinishedFile>>();
+  readonly #opening = new Map<Promise<UnfinishedFile>, string>();
   #receiving: Receiving | undefined;
   /** Resolves when the last `receive` call has finished. */
   #receives: Promise<unknown> = Promise.resolve();
@@ -212,7 +212,7 @@ export class FileSnapshotStore implements SnapshotStore {
   /** {@inheritDoc SnapshotStore.close} */
   async close(): Promise<void> {
     this.#state = "closed";
-    await Promise.allSettled(this.#opening);
+    await Promise.allSettled(this.#opening.keys());
     for (const file of [...this.#unfinished]) await file.close();
   }
 
@@ -224,7 +224,9 @@ export class FileSnapshotStore implements SnapshotStore {
   /** @param part The file name of an incoming transfer, which is resumed if it exists. */
   async #openFile(meta: SnapshotMeta, part?: string): Promise<UnfinishedFile> {
     this.#assertOpen(meta.id);
-    if ([...this.#unfinished].some((other) => other.meta.id === meta.id)) {
+    // A node gives up on a call that hangs, and tries again. That call may yet truncate the file.
+    const isOpening = part === undefined && [...this.#opening.values()].includes(meta.id);
+    if (isOpening || [...this.#unfinished].some((other) => other.meta.id === meta.id)) {
       throw new RangeError(`Cannot write snapshot ${meta.id} as it is being written`);
     }
     const options: UnfinishedFileOptions = {
@@ -241,7 +243,7 @@ export class FileSnapshotStore implements SnapshotStore {
     const opening = options.received
       ? UnfinishedFile.resume(meta, options)
       : UnfinishedFile.create(meta, options);
-    this.#opening.add(opening);
+    this.#opening.set(opening, meta.id);
     try {
       const file = await opening;
       this.#unfinished.add(file);

@@ -173,6 +173,15 @@ describe("FileSnapshotStore", () => {
     await snapshots.close();
   });
 
+  it("refuses to create a snapshot whose file is still being opened", async () => {
+    const snapshots = onDisk(new SimDisk(random()));
+    await snapshots.open();
+    const first = snapshots.create(snapshotAt(9, 3));
+    await assertRejects(() => snapshots.create(snapshotAt(9, 3)), RangeError, "being written");
+    await (await first).commit();
+    await snapshots.close();
+  });
+
   it("resumes after the last complete chunk on restart, for the same leader only", async () => {
     const [meta, state, origin] = [snapshotAt(9, 3), stateOf(5000), { leader: "a", term: 3 }];
     for (const end of ["closed", "killed"]) {

@@ -40,6 +40,9 @@ export class FrameReader {
         if (this.#assembler.between) return undefined;
         throw new ConnResetError("The stream ended inside a frame");
       }
+      if (!ArrayBuffer.isView(chunk)) {
+        throw new TypeError("Cannot read a frame as the transport must yield a Uint8Array");
+      }
       const frames = this.#assembler.push(chunk);
       if (frames.length > 0) return frames;
     }

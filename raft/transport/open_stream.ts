@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { abortable } from "@std/async";
 import { dialAbortable } from "../../transport/conn/dial_abortable.ts";
 import type { Clock } from "../../kit/clock.ts";
 import { type Conn, type Transport, UnreachableError } from "../../transport/transport.ts";
@@ -102,7 +103,7 @@ export async function openStream(options: OpenOptions): Promise<OpenStream> {
   let conn: Conn | undefined;
   try {
     conn = await dialAbortable(transport, address, { signal: controller.signal, longLived: true });
-    await conn.write(encodeHello({
+    const hello = encodeHello({
       versions: [MIN_VERSION, MAX_VERSION],
       lane: options.lane,
       cluster: options.cluster,
@@ -112,9 +113,12 @@ export async function openStream(options: OpenOptions): Promise<OpenStream> {
       storage: options.storage,
       bootstrapChecksum: options.bootstrapChecksum,
       memberAsOf: options.memberAsOf,
-    }));
+    });
     const reader = new FrameReader(conn, { maxBodyBytes: 64 * 1024 });
-    const frame = await reader.next();
+    const answered = Promise.resolve(conn.write(hello)).then(() => reader.next());
+    answered.catch(() => {}); // `abortable` leaves it unhandled if the signal has aborted
+    // A user's connection may ignore the signal of its dial.
+    const frame = await abortable(answered, controller.signal);
     if (frame === undefined) {
       throw new UnreachableError(address, `${to} closed the stream during the handshake`);
     }

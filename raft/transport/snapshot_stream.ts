@@ -4,6 +4,7 @@
  * @module
  */
 import type { Clock } from "../../kit/clock.ts";
+import { messageOf } from "../../kit/pure/words.ts";
 import { pause } from "../../kit/scheduling/clock_waits.ts";
 import type { NodeId } from "../core/entry.ts";
 import type { SnapshotSink, SnapshotSource } from "../log_store.ts";
@@ -246,7 +247,7 @@ export async function receiveSnapshot(
   } catch (error) {
     if (isComplete) await sink.abort();
     else await sink.suspend();
-    const detail = error instanceof Error ? error.message : String(error);
+    const detail = messageOf(error);
     await reply({ type: "refused", detail }).catch(() => {});
     await conn.close();
     return error instanceof Error ? error : new Error(detail);

@@ -1,5 +1,5 @@
 /**
- * The ways in which users' code misbehaves, for the tables of each place that calls it.
+ * The ways in which users' code misbehaves, for the table of the places that call it.
  *
  * @module
  */
@@ -13,6 +13,9 @@ export function fail(): never {
 export const FAULTS: Readonly<Record<string, () => unknown>> = {
   throws: fail,
   rejects: async () => await fail(),
+  "throws what cannot be printed": () => {
+    throw Object.create(null);
+  },
   "never settles": () => new Promise(() => {}),
   "returns a wrong type": () => 7,
 };
