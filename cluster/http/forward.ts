@@ -3,8 +3,7 @@
  *
  * @module
  */
-import { abortable } from "@std/async";
-import { endToEnd } from "../../transport/server/headers.ts";
+import { dropHopByHop, endToEnd } from "../../transport/server/headers.ts";
 import type { ClientTlsOptions } from "../../transport/http2/options.ts";
 import type { ClusterView, Member } from "../coordination/view.ts";
 import type { ForwardOutcome } from "../member/monitoring/counts.ts";
@@ -109,7 +108,7 @@ async function attempt(
   try {
     const init = { body: await body.copy(), signal };
     const to = leader.services.http ?? leader.addr;
-    return await abortable(send(request, init, to, to === leader.addr ? tls : undefined), signal);
+    return await send(request, init, to, to === leader.addr ? tls : undefined);
   } finally {
     clearTimeout(timer);
     unsubscribe();
@@ -135,6 +134,6 @@ async function send(
   const url = `${tls ? "https" : "http"}://${to}${pathname}${search}`;
   const { method } = request;
   const response = await directFetch(url, { ...init, method, headers }, tls);
-  const { status, statusText } = response;
-  return new Response(response.body, { status, statusText, headers: endToEnd(response.headers) });
+  dropHopByHop(response.headers);
+  return response;
 }

@@ -35,9 +35,16 @@ export function hasHopByHop(headers: Headers): boolean {
 /** A copy without the headers that describe a single connection. */
 export function endToEnd(all: Headers): Headers {
   const headers = new Headers(all);
-  const listed = all.get("connection")?.match(/[\w-]+/g) ?? [];
-  for (const name of [...HOP_BY_HOP, ...listed]) headers.delete(name);
+  dropHopByHop(headers);
   return headers;
+}
+
+/** Deletes the headers that describe a single connection. */
+export function dropHopByHop(headers: Headers): void {
+  const listed: readonly string[] = headers.get("connection")?.toLowerCase().match(/[\w-]+/g) ?? [];
+  for (const name of [...headers.keys()]) {
+    if (HOP_BY_HOP.includes(name) || listed.includes(name)) headers.delete(name);
+  }
 }
 
 /** Whether a response came from `fetch`, which decompressed its body. */

@@ -5,6 +5,7 @@
  */
 import type { Agent, ClientRequest, IncomingMessage } from "node:http";
 import type { ClientTlsOptions } from "../../../transport/http2/options.ts";
+import { headersOf } from "../../../transport/server/headers.ts";
 import { expecting } from "../../../transport/tls/server_identity.ts";
 import { currentCredentials } from "../../../transport/tls/current_credentials.ts";
 
@@ -36,11 +37,10 @@ export async function directFetch(
   const pooling = { keepAlive: true, timeout: IDLE_TIMEOUT_MS, proxyEnv: {} };
   const outgoing = http.request(url, {
     method,
-    headers: Object.fromEntries(headers),
+    headers,
     agent: agents[`${scheme} ${tls?.serverName ?? ""}`] ??= new http.Agent(pooling),
     maxHeaderSize: MAX_HEADER_BYTES,
     ...(tls && tlsOptionsOf(url, tls)),
-    ...(signal && { signal }),
   });
   // Deno repeats any request that has this flag when its connection closes, even an aborted one.
   if ("Deno" in globalThis) outgoing.reusedSocket = false;
@@ -50,12 +50,14 @@ export async function directFetch(
       reject(error);
       outgoing.destroy();
     };
+    if (signal) {
+      // The option `signal` of `node:http` would watch each request for all the ways in which a stream ends.
+      const abort = () => fail(signal.reason);
+      signal.addEventListener("abort", abort);
+      outgoing.on("close", () => signal.removeEventListener("abort", abort));
+    }
     outgoing.on("error", reject).on("response", (incoming) => {
-      try {
-        resolve(responseOf(incoming, outgoing));
-      } catch (error) {
-        fail(error);
-      }
+      responseOf(incoming, outgoing).then(resolve, fail);
     }).on("upgrade", (_, socket) => {
       socket.destroy();
       fail(new Error("the server switched protocols without being asked"));
@@ -66,27 +68,27 @@ export async function directFetch(
 }
 
 interface Framed {
-  readonly headers: Headers;
+  readonly headers: Readonly<Record<string, string>>;
   readonly body?: Uint8Array | ReadableStream<Uint8Array>;
 }
 
 /** Says where the body ends, which `node:http` omits for DELETE and OPTIONS. */
 async function framed({ headers: given = {}, body = null }: RequestInit): Promise<Framed> {
-  const headers = new Headers(given);
+  const headers = Object.fromEntries(given instanceof Headers ? given : new Headers(given));
   if (body === null) {
-    headers.delete("content-length");
+    if ("content-length" in headers) delete headers["content-length"];
     return { headers };
   }
   if (body instanceof ReadableStream) {
-    if (!headers.has("content-length")) headers.set("transfer-encoding", "chunked");
+    if (!("content-length" in headers)) headers["transfer-encoding"] = "chunked";
     return { headers, body };
   }
   const encoded = body instanceof ArrayBuffer ? undefined : new Response(body);
   void encoded?.bodyUsed; // until then, the class of `@hono/node-server` calls every body text
   const type = encoded?.headers.get("content-type");
-  if (type && !headers.has("content-type")) headers.set("content-type", type);
+  if (type) headers["content-type"] ??= type;
   const bytes = new Uint8Array(await encoded?.arrayBuffer() ?? body as ArrayBuffer);
-  headers.set("content-length", String(bytes.length));
+  headers["content-length"] = String(bytes.length);
   return { headers, body: bytes };
 }
 
@@ -138,14 +140,19 @@ async function upload(body: ReadableStream<Uint8Array>, outgoing: ClientRequest)
   outgoing.end();
 }
 
-function responseOf(incoming: IncomingMessage, outgoing: ClientRequest): Response {
+async function responseOf(incoming: IncomingMessage, outgoing: ClientRequest): Promise<Response> {
   const { statusCode: status = 502, statusMessage: statusText = "", rawHeaders } = incoming;
   incoming.on("error", () => {}); // the body's reader gets it
-  const headers = new Headers();
-  for (let i = 0; i < rawHeaders.length; i += 2) headers.append(rawHeaders[i]!, rawHeaders[i + 1]!);
+  const headers = headersOf(rawHeaders);
   if (outgoing.method === "HEAD" || [204, 205, 304].includes(status)) {
     incoming.resume();
     return new Response(null, { status, statusText, headers });
+  }
+  await null; // the parser finishes the bytes that came with the head
+  if (incoming.complete) {
+    const bytes: Uint8Array<ArrayBuffer> | null = incoming.read();
+    incoming.resume();
+    return new Response(new Uint8Array(bytes ?? []), { status, statusText, headers });
   }
   const chunks = incoming[Symbol.asyncIterator]();
   const body = new ReadableStream<Uint8Array>({
