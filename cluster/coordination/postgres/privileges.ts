@@ -42,9 +42,10 @@ const LOCK_TABLES: Statement = [
   "SELECT pg_advisory_xact_lock(hashtext('@ck/cluster'), hashtext('create table'))",
 ];
 
-/** Returns the quoted `name` of each visitors' role. */
+/** Returns the quoted `name` of each visitors' role, and of each role whose grants one inherits. */
 export const EXISTING_API_ROLES: readonly Statement[] = [[
-  `SELECT id::regrole::text AS name FROM ${VISITORS} v`,
+  `SELECT DISTINCT r.oid::regrole::text AS name FROM ${VISITORS} v, pg_roles r
+  WHERE pg_has_role(v.id, r.oid, 'USAGE') AND r.rolname NOT IN (current_user, session_user)`,
 ]];
 
 /**
@@ -100,6 +101,7 @@ export function publicGrants(table: string, otherTable: string | null): readonly
     `SELECT DISTINCT ${RELATION} AS relation, r.name::text AS role,
       CASE grantee WHEN 0 THEN 'PUBLIC' ELSE grantee::regrole::text END AS grantee,
       grantor::regrole::text, relowner::regrole::text AS owner,
+      CASE WHEN is_grantable THEN 'CASCADE' END AS cascade,
       CASE WHEN NOT ${HAS_OWN_ACCESS} THEN me::text END AS needy
     FROM to_regrole(quote_ident(current_user)) me,
       (SELECT 0::oid, 'public'::name, false UNION ALL SELECT * FROM ${VISITORS} v) r (id, name, bypasses),
@@ -120,7 +122,10 @@ export function describeGrants(rows: readonly Fields[]): readonly string[] {
     const roles = distinct(grants, "role").map((role) => role === "public" ? "PUBLIC" : role);
     // Only its grantor can revoke a grant.
     const revokes = [...Map.groupBy(grants, ({ grantor }) => grantor)].map(([grantor, given]) => {
-      const revoke = `REVOKE ALL ON ${table} FROM ${distinct(given, "grantee").join(", ")};`;
+      // A plain REVOKE fails if the grantee has passed its grant on.
+      const cascade = given.some(({ cascade }) => cascade) ? " CASCADE" : "";
+      const grantees = distinct(given, "grantee").join(", ");
+      const revoke = `REVOKE ALL ON ${table} FROM ${grantees}${cascade};`;
       return grantor === owner ? revoke : `SET ROLE ${grantor}; ${revoke} RESET ROLE;`;
     });
     const sql = [...needy ? [`GRANT ${NEEDED} ON ${table} TO ${needy};`] : [], ...revokes];

@@ -91,6 +91,10 @@ describe("public grants on a real PostgreSQL", { ...needsPostgres(), timeout: 18
       "GRANT ALL ON t TO backup WITH GRANT OPTION; SET ROLE backup; GRANT ALL ON t TO anon",
       "anon",
     ],
+    [
+      "GRANT ALL ON t TO anon WITH GRANT OPTION; SET ROLE anon; GRANT SELECT ON t TO backup",
+      "anon",
+    ],
     [`${SECURED} CREATE POLICY p ON t TO readers USING (true)`, "anon"],
     [`${SECURED} CREATE POLICY p ON t USING (true)`, "anon"],
     [`${SECURED} ALTER ROLE anon BYPASSRLS`, "anon"],
@@ -171,6 +175,21 @@ describe("public grants on a real PostgreSQL", { ...needsPostgres(), timeout: 18
     assertEquals(await client.exposures(), []);
     await server.sql(`ALTER DEFAULT PRIVILEGES IN SCHEMA public REVOKE ALL ON TABLES FROM ${all};
       DROP ROLE authenticator`);
+  });
+
+  it("a new table grants nothing to a role that a visitor inherits from", async () => {
+    const inherited = 'readers, "All readers"';
+    await server.sql(`CREATE ROLE "All readers" ROLE readers;
+      ALTER DEFAULT PRIVILEGES IN SCHEMA public GRANT ALL ON TABLES TO ${inherited}`);
+    using client = clientOf(await server.pool(), "inherited");
+    await createAndWrite(client);
+    await server.sql(
+      `ALTER DEFAULT PRIVILEGES IN SCHEMA public REVOKE ALL ON TABLES FROM ${inherited}`,
+    );
+    for (const table of ["inherited", "inherited_data"]) {
+      assertEquals(await granteesOf(table), "app backup");
+    }
+    assertEquals(await client.exposures(), []);
   });
 
   it("a member revokes no grant that its own login needs, and none on another's table", async () => {
