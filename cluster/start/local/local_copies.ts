@@ -7,7 +7,8 @@
  * them runs. Only the process that has bound a port changes that port's files, so no lock is needed.
  * The second line of that file is the advertised address, which the machine may since have lost.
  * The third identifies the project, the fourth is the entry file, and the fifth is a {@link SecretKind}.
- * `PROGRAM.secret` holds the generated secret, and stays so that scripts can keep using it.
+ * The sixth is a hash of the generated secret. `PROGRAM.secret` holds that secret, and stays so that
+ * scripts can keep using it.
  *
  * Without Unix sockets and file locks, `PROGRAM-PORT.pid` replaces the life sign and names the process.
  *
@@ -23,8 +24,8 @@ import { hostPort, isLoopbackAddr, splitHostPort } from "../../../kit/pure/ip.ts
 import { trimOldest } from "../../../kit/pure/trim_oldest.ts";
 import { isAlive, type LifeSignKind, showLife } from "../../../kit/lock/life_sign.ts";
 import { machineProcesses } from "../../../kit/lock/process_table.ts";
-import { ensurePrivate, identifyProgram, type Program } from "./program.ts";
-import { awaitSecret, storeSecret } from "./secret_file.ts";
+import { ensurePrivate, identifyProgram, idOf, type Program } from "./program.ts";
+import { awaitSecret, replaceSecret, storeSecret } from "./secret_file.ts";
 
 interface Sign {
   readonly kind: LifeSignKind | "pid";
@@ -136,6 +137,7 @@ export class LocalCopies {
       project,
       entryFile,
       secretKind,
+      ...this.#generatedSecret === undefined ? [] : [idOf([this.#generatedSecret])],
       "",
     ];
     await writeFile(pathOf("port"), lines.join("\n"), { mode: 0o600 });
@@ -226,13 +228,25 @@ export class LocalCopies {
     if (this.#own === undefined) return;
     const { port, sign } = this.#own;
     await ensurePrivate(this.#program.directory);
-    if (this.#generatedSecret !== undefined) {
-      await storeSecret(this.#secretPath, this.#generatedSecret);
-    }
+    if (this.#generatedSecret !== undefined) await this.#restoreSecret(this.#generatedSecret);
     const files = (await this.#entries()).filter((one) => one.port === port);
     if ([sign.kind, "port"].every((kind) => files.some((one) => one.kind === kind))) return;
     await sign.end().catch(() => {}); // it has ended if the last attempt failed
     await this.register(this.#host, port, this.#secretKind);
+  }
+
+  /**
+   * A copy that starts right after a cleaner generates another secret. Once no running copy has that
+   * one, it must not stay in the file, or it would lock out every later copy.
+   */
+  async #restoreSecret(secret: string): Promise<void> {
+    const stored = await storeSecret(this.#secretPath, secret);
+    if (stored === secret) return;
+    for (const port of await this.runningPorts()) {
+      const [, , , , , secretId] = await this.#linesOf(this.#program.id, port);
+      if (secretId === idOf([stored])) return;
+    }
+    await replaceSecret(this.#secretPath, secret);
   }
 
   async #entries(): Promise<readonly Entry[]> {

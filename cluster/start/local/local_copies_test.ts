@@ -94,6 +94,24 @@ describe("the shared secret", needs("net", "read", "write", "env", "sys"), () =>
     assertEquals(await waiting, "first");
   });
 
+  it("is restored over another one, once no running copy has that", async () => {
+    await using place = await setUp();
+    const [running, stray] = [place.copy(), place.copy()];
+    await running.sharedSecret("first");
+    rmSync(place.path);
+    assertEquals(await stray.sharedSecret("second"), "second");
+    await using other = await listen({ fetch: () => new Response() });
+    await stray.register("127.0.0.1", other.port, "generated");
+    await running.register("127.0.0.1", place.port, "generated");
+    await running.discovery().discover();
+    assertEquals(readFileSync(place.path, "utf8"), "second\n");
+
+    await stray.close();
+    await running.discovery().discover();
+    assertEquals(await place.copy().sharedSecret("third"), "first");
+    if (process.platform !== "win32") assertEquals(statSync(place.path).mode & 0o777, 0o600);
+  });
+
   it("is none beside running copies without one, as those of 0.9.0 on loopback", async () => {
     await using place = await setUp();
     const running = place.copy();

@@ -40,7 +40,8 @@ export async function identifyProgram(clusterName: string): Promise<Program> {
   };
 }
 
-function idOf(parts: readonly string[]): string {
+/** A short hash of some strings. */
+export function idOf(parts: readonly string[]): string {
   return nodeCrypto().createHash("sha256").update(JSON.stringify(parts)).digest("hex").slice(0, 16);
 }
 

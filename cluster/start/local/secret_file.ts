@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { link, readFile, rm, writeFile } from "node:fs/promises";
+import { link, readFile, rename, rm, writeFile } from "node:fs/promises";
 import { setTimeout as sleep } from "node:timers/promises";
 import { errorCode } from "../../../kit/files/file_system.ts";
 
@@ -26,6 +26,17 @@ export async function storeSecret(path: string, secret: string): Promise<string>
     const winner = errorCode(error) === "EEXIST" && await readSecret(path);
     if (winner) return winner;
     throw error;
+  } finally {
+    await rm(draft, { force: true });
+  }
+}
+
+/** Replaces the file's secret in one step. */
+export async function replaceSecret(path: string, secret: string): Promise<void> {
+  const draft = `${path}.${crypto.randomUUID()}`;
+  try {
+    await writeFile(draft, `${secret}\n`, { mode: 0o600 });
+    await rename(draft, path);
   } finally {
     await rm(draft, { force: true });
   }
