@@ -49,6 +49,22 @@ describe("createClient()", needs("net", "read", "env", "sys"), () => {
     assertEquals(await member.store("s").get("key"), 1);
   });
 
+  it("takes secret: false for no secret, whatever CK_SECRET is", async () => {
+    await using member = await Cluster.join({
+      listen: "127.0.0.1:0",
+      secret: false,
+      logger: false,
+    });
+    const { env } = process;
+    for (const options of [{ endpoints: [member.self.addr] }, {}]) {
+      process.env = { ...env, CK_SEEDS: member.self.addr, CK_SECRET: crypto.randomUUID() };
+      const pending = createClient({ ...options, secret: false, timeoutMs: 30_000 });
+      await using client = await pending.finally(() => process.env = env);
+      assertEquals(client.members.length, 1);
+      assertThrows(() => client.store("s"), TypeError, "needs the cluster's secret");
+    }
+  });
+
   it("fails over to discovered members when its endpoint is isolated", async () => {
     await using world = await shop();
     const client = await world.connect("c");

@@ -30,8 +30,8 @@ export interface ClientOptions {
   readonly connectTimeoutMs?: number;
   /** Sent to the API, for middleware of yours. */
   readonly headers?: Readonly<Record<string, string>>;
-  /** The cluster's secret, for `store()`, `objects()` and `queue()`; not in a browser. It is proven, and never sent. */
-  readonly secret?: string | undefined;
+  /** The cluster's secret, for `store()`, `objects()` and `queue()`; not in a browser. It is proven, and never sent. `false` means none. */
+  readonly secret?: string | false | undefined;
   /** The use of `secret` for encryption, as on a member. @default {"required"} */
   readonly encryption?: Encryption;
   /** For members with `tls`; not in a browser. */
@@ -45,7 +45,7 @@ export interface ClientOptions {
 /** With defaults in place, and `endpoints` as URLs without a last slash. */
 export type Settings =
   & ClientOptions
-  & { readonly isSecurePage: boolean }
+  & { readonly isSecurePage: boolean; readonly secret?: string | undefined }
   & Required<Pick<ClientOptions, "endpoints" | "discover" | "timeoutMs" | "connectTimeoutMs">>;
 
 /** The longest time that can be set. */
@@ -87,7 +87,8 @@ export function settingsOf(options: ClientOptions): Settings {
   if (etcd === undefined && urls.length === 0) {
     fail("'endpoints' or 'etcd' must be given", options.endpoints);
   }
-  const secret = typeof options.secret === "string" ? trimSecret(options.secret) : options.secret;
+  const given = options.secret === false ? undefined : options.secret;
+  const secret = typeof given === "string" ? trimSecret(given) : given;
   if (secret !== undefined && (typeof secret !== "string" || secret === "")) {
     fail("'secret' must be a string that is not empty", typeof secret);
   }

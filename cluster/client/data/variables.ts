@@ -11,6 +11,6 @@ export function withVariables(options: ClientOptions): ClientOptions {
       `Cannot create a client as 'endpoints' or 'etcd' must be given: give one, or ${remedy}`,
     );
   }
-  const { secret = secretVariable() || undefined } = options;
+  const { secret = secretVariable() } = options;
   return { ...options, endpoints: addressTexts([seeds]) as readonly string[], secret };
 }
