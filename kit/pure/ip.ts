@@ -67,7 +67,7 @@ export function isLoopback(ip: Ip): boolean {
 export function isLoopbackAddr(addr: string): boolean {
   const host = splitHostPort(addr)?.host ?? "";
   const ip = parseIp(host);
-  return ip === undefined ? host === "localhost" : isLoopback(ip);
+  return ip === undefined ? /^localhost$/i.test(host) : isLoopback(ip);
 }
 
 /** `169.254.0.0/16` and `fe80::/10`: valid on one link only. */

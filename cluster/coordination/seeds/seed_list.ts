@@ -9,7 +9,7 @@ import type { Faults } from "../../../kit/faults.ts";
 import { hostname } from "node:os";
 import type { DiscoverOptions, Discovery, DiscoveryFailure } from "../../../discovery/discovery.ts";
 import type { Clock } from "../../../kit/clock.ts";
-import { hostPort, parseIp, splitHostPort } from "../../../kit/pure/ip.ts";
+import { hostPort, isLoopbackAddr, parseIp, splitHostPort } from "../../../kit/pure/ip.ts";
 import type { Logger } from "../../../kit/logger.ts";
 import type { Seeds } from "../core/bootstrap/contract.ts";
 import { loadModule } from "../../../kit/load_module.ts";
@@ -174,7 +174,7 @@ export class SeedList {
 
   #isName(seed: string): boolean {
     const host = splitHostPort(seed)?.host ?? "";
-    return seed !== this.#options.addr && host !== "localhost" && parseIp(host) === undefined;
+    return seed !== this.#options.addr && !isLoopbackAddr(host) && parseIp(host) === undefined;
   }
 }
 

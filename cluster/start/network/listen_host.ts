@@ -1,6 +1,6 @@
 import { lookup } from "node:dns/promises";
 import { abortable } from "@std/async";
-import { parseIp, splitHostPort } from "../../../kit/pure/ip.ts";
+import { isLoopbackAddr, parseIp, splitHostPort } from "../../../kit/pure/ip.ts";
 import { memberAddress, type MemberAddressOptions } from "./member_address.ts";
 
 /** Options of {@link listenHost}. */
@@ -36,7 +36,7 @@ export async function listenHost(
 async function isIpv6(addr: string): Promise<boolean> {
   const { host } = splitHostPort(addr)!;
   const ip = parseIp(host);
-  if (ip !== undefined || host === "localhost") return ip?.family === 6;
+  if (ip !== undefined || isLoopbackAddr(host)) return ip?.family === 6;
   try {
     const found = await abortable(
       lookup(host, { all: true }),
