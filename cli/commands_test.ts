@@ -12,7 +12,7 @@ import { needs } from "../tests/_needs.ts";
 import { listen, type ListenOptions } from "../transport/server/listen.ts";
 import { exits, program, startCommand } from "./_harness.ts";
 
-const secret = "for this test";
+const secret = "the secret of this test";
 const ODD = "c $(echo x):1";
 
 /** Three members in virtual time, so that their health does not depend on the machine's load; the first has its API on a port. */

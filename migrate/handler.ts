@@ -19,9 +19,9 @@ import type { Cluster } from "../cluster/cluster.ts";
 import { hasBearerSecret } from "../cluster/http/bearer.ts";
 import { NEEDS_LONG_SECRET } from "../cluster/http/read_access.ts";
 import { internalsOf } from "../cluster/member/internals.ts";
-import { isLoopbackAddr } from "../kit/pure/ip.ts";
 import { shown } from "../kit/pure/words.ts";
 import { areShort } from "../kit/secrets.ts";
+import { isFromThisMachine } from "../transport/secure/route_guard.ts";
 import { MAX_ENTRY_BYTES } from "./entries.ts";
 import type { Incoming } from "./incoming.ts";
 import { MigrationService } from "./migration_pb.ts";
@@ -51,7 +51,7 @@ const STREAM = createContextKey<ServerHttp2Stream | undefined>(undefined);
 
 /**
  * Serves `MigrationService` on the port of your own `node:http2` server, to callers with the cluster's secret. Until the member has joined,
- * calls get `UNAVAILABLE`. Other machines get `PERMISSION_DENIED` unless a secret has 16 characters.
+ * calls get `UNAVAILABLE`. Other machines and proxies get `PERMISSION_DENIED` unless a secret has 16 characters.
  * With any other server use {@link serveMigration}.
  *
  * @example Usage
@@ -79,16 +79,17 @@ export function migrationHandler(
     transfers = new Transfers(new MigrationContext(runtime, internals, options))
   );
   signal?.addEventListener("abort", () => transfers?.close());
-  const admit = ({ requestHeader, values }: HandlerContext): Transfers => {
+  const admit = ({ url, requestHeader: headers, values }: HandlerContext): Transfers => {
     if (transfers === undefined || signal?.aborted) {
       throw new ConnectError("this member does not serve now", Code.Unavailable);
     }
     const { migration } = transfers;
     const { secret, acceptedSecrets } = migration.runtime.options;
-    if (areShort([secret!, ...acceptedSecrets]) && isRemote(values.get(STREAM))) {
+    const from = values.get(STREAM)?.session?.socket.remoteAddress ?? "";
+    if (areShort([secret!, ...acceptedSecrets]) && !isFromThisMachine({ url, headers }, from)) {
       throw new ConnectError(NEEDS_LONG_SECRET, Code.PermissionDenied);
     }
-    if (hasBearerSecret(requestHeader.get("authorization"), migration.runtime.options)) {
+    if (hasBearerSecret(headers.get("authorization"), migration.runtime.options)) {
       return transfers;
     }
     migration.warn("refused a migration without the cluster's secret");
@@ -103,12 +104,6 @@ export function migrationHandler(
     if (handler === undefined || request.httpVersionMajor !== 2) return fallback(request, response);
     dispatch(handler, request, response).catch(() => request.stream.destroy());
   };
-}
-
-/** Whether the caller's address is known, and is not loopback. */
-function isRemote(stream: ServerHttp2Stream | undefined): boolean {
-  const host = stream?.session?.socket.remoteAddress;
-  return host !== undefined && !isLoopbackAddr(host);
 }
 
 async function dispatch(

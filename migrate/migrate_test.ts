@@ -300,7 +300,7 @@ describe("MigrationService", needs("net", "read", "env", "sys"), () => {
   });
 
   it("refuses another machine in the user's own server while all secrets are short", async () => {
-    const statusFrom = async (value: string, acceptedSecrets: string[] = []) => {
+    const statusFrom = async (value?: string, acceptedSecrets: string[] = [], headers = {}) => {
       const { a } = await settled(["a"], { secret, acceptedSecrets });
       await using server = await served(
         createServer(migrationHandler(a, { provide: new Tables() })).prependListener(
@@ -309,9 +309,12 @@ describe("MigrationService", needs("net", "read", "env", "sys"), () => {
         ),
       );
       using client = dial(`http://${server.addr}`);
-      return await statusOf(client.receivePartition(stream(messages(3)), metadata()));
+      return await statusOf(client.receivePartition(stream(messages(3)), metadata(headers)));
     };
     assertEquals(await statusFrom("192.0.2.1"), "PermissionDenied");
+    assertEquals(await statusFrom(undefined), "PermissionDenied");
+    const proxied = { "x-forwarded-for": "192.0.2.1" };
+    assertEquals(await statusFrom("127.0.0.1", [], proxied), "PermissionDenied");
     assertEquals(await statusFrom("192.0.2.1", ["a".repeat(16)]), "OK");
     assertEquals(await statusFrom("::ffff:127.0.0.1"), "OK");
   });

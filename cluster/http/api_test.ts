@@ -13,7 +13,7 @@ import { settled } from "./_harness.ts";
 import { ADMIN_OPERATIONS } from "../member/operator/admin_operations.ts";
 import { READS, ROUTING_READS } from "./reads.ts";
 
-const secret = "wonder";
+const secret = "a wonderful secret";
 const two = () => settled(["a", "<b>"], { hash: "md5", secret });
 
 async function ask(api: Hono, path: string, init?: RequestInit) {
@@ -144,7 +144,7 @@ describe("cluster.api()", () => {
     const { a } = await two();
     const api = a.api();
     for (const path of Object.keys(ADMIN_OPERATIONS)) {
-      for (const wrong of ["", "wonde", "wonders"]) {
+      for (const wrong of ["", secret.slice(0, -1), `${secret}s`]) {
         assertEquals((await ask(api, path, order({}, wrong))).status, 401);
       }
     }
@@ -162,9 +162,13 @@ describe("cluster.api()", () => {
     await ask(api, "/drain", order({ member: "<b>" }));
     assert(a.partitions.every(({ replicas }) => replicas.length === 1));
     assertEquals((await ask((await settled(["a"])).a.api(), "/pause", order({}))).status, 403);
-    const foreign = (await settled(["a"], { secret: "тайна " })).a.api();
+    const foreign = (await settled(["a"], { secret: "тайна этого кластера " })).a.api();
     assertEquals(
-      (await ask(foreign, "/pause", order({ forMs: 0 }, encodeURIComponent("тайна ")))).status,
+      (await ask(
+        foreign,
+        "/pause",
+        order({ forMs: 0 }, encodeURIComponent("тайна этого кластера ")),
+      )).status,
       200,
     );
   });

@@ -6,21 +6,18 @@
 import type { Context, Next } from "hono";
 import type { ReadGuard } from "../../dashboard/routes.ts";
 import { areShort, MIN_SECRET_CHARS } from "../../kit/secrets.ts";
+import { remoteAddrOf } from "../../transport/http2/http_version.ts";
 import { readOnlyToken } from "../../transport/secure/keys.ts";
-import {
-  hasVerifiedClient,
-  isLocalRequest,
-  isRemoteRequest,
-} from "../../transport/secure/route_guard.ts";
+import { hasVerifiedClient, isFromThisMachine } from "../../transport/secure/route_guard.ts";
 import type { ResolvedOptions } from "../member/resolved_options.ts";
 import { isAcceptedSecret, passwordOf, sameText } from "./bearer.ts";
 import { FORWARDED_HEADER } from "./forward.ts";
 
 /**
- * The caller, as its connection shows it. A `trusted` one needs no token. An `unclear` one has no
- * known address, or reaches loopback through a proxy or from a web page.
+ * The caller, as its connection shows it. A `trusted` one needs no token. A `localPage` is a web
+ * page of this machine, such as the dashboard. One of unknown address, or behind a proxy, is `remote`.
  */
-export type Caller = "trusted" | "local" | "unclear" | "remote";
+export type Caller = "trusted" | "local" | "localPage" | "remote";
 
 /** The callers that were identified earlier: by the member's own port, or on the application's thread. */
 export const knownCallers: WeakMap<Request, Caller> = new WeakMap();
@@ -32,7 +29,7 @@ const NEEDS_LOCAL =
   `this member has no 'secret', so it shows this only to a verified certificate or, without 'tls', to a request for localhost that has no sign of a proxy, such as 'connection: close'. Your own server must pass its second argument on to fetch, which shows the caller's address. ${OPEN_REMEDY}`;
 /** The refusal of a remote caller by a member whose secrets are all short. */
 export const NEEDS_LONG_SECRET: string =
-  `this member's secret is too short for callers on other machines: give all members one of at least ${MIN_SECRET_CHARS} characters as 'secret' or CK_SECRET`;
+  `this member's secret is too short for callers on other machines, behind a proxy or of unknown address: give all members one of at least ${MIN_SECRET_CHARS} characters as 'secret' or CK_SECRET`;
 const CHALLENGE = 'Basic realm="ck-cluster token", charset="UTF-8"';
 
 /** Identifies the caller of a request. */
@@ -40,11 +37,10 @@ export function callerOf({ req: { raw }, env }: Context): Caller {
   const known = knownCallers.get(raw);
   if (known !== undefined) return known;
   // A forwarded request has the address and the certificate of the member that forwards.
-  if (!raw.headers.has(FORWARDED_HEADER)) {
-    if (hasVerifiedClient(raw, env)) return "trusted";
-    if (isLocalRequest(raw, env)) return "local";
-  }
-  return isRemoteRequest(raw, env) ? "remote" : "unclear";
+  if (raw.headers.has(FORWARDED_HEADER)) return "remote";
+  if (hasVerifiedClient(raw, env)) return "trusted";
+  if (!isFromThisMachine(raw, remoteAddrOf(raw, env))) return "remote";
+  return raw.headers.has("origin") ? "localPage" : "local";
 }
 
 /** Keeps other machines from guessing a short secret, which a member that advertises loopback may have. */

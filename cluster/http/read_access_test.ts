@@ -110,6 +110,7 @@ for (const thread of [false, true]) {
           FOREIGN,
           { "x-forwarded-for": "192.0.2.1" },
           { connection: "close" },
+          { origin: "http://localhost:5173" },
           { via: "1.1 proxy" },
           { "x-forwarded-host": "a.example" },
           { "x-forwarded-proto": "https" },
@@ -142,10 +143,15 @@ for (const thread of [false, true]) {
             (await api.request(
               path,
               { ...init, headers: { ...bearer("x"), ...more } },
-              from(hostname),
+              hostname && from(hostname),
             )).status;
           assertEquals(await status("192.0.2.1"), remote, path);
           assertEquals(await status("192.0.2.1", { "x-cluster-forwarded": "1" }), remote, path);
+          assertEquals(await status(undefined), remote, path);
+          for (const sign of [{ "x-forwarded-for": "192.0.2.1" }, { origin: "http://a.example" }]) {
+            assertEquals(await status("127.0.0.1", sign), remote, path);
+          }
+          assertEquals(await status("127.0.0.1"), 200, path);
           assertEquals(await status("127.0.0.1", { origin: "http://localhost" }), 200, path);
         }
       }

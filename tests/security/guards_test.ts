@@ -99,7 +99,19 @@ for (const [kind, start] of Object.entries(KINDS)) {
       await using member = await start(LOCAL, { logger, secret: "fifteen letters" });
       assertEquals(await statuses(member, "127.0.0.1"), [200]);
       assertEquals(await statuses(member, REMOTE_HOST), [403]);
-      assertMatch(logger.lines.join("\n"), /^.*at least 16 characters$/);
+      assertEquals(await statuses(member, "127.0.0.1", { connection: "close" }), [403]);
+      assertEquals(await statuses(member, "127.0.0.1", { "x-real-ip": REMOTE_HOST }), [403, 421]);
+      assertEquals(await statuses(member), [403]);
+      assertMatch(
+        logger.lines.join("\n"),
+        /^.*a proxy.*16 characters\n.*unknown address.*16 characters$/,
+      );
+    });
+
+    it("needs no secret at localhost, in any letter case", async () => {
+      await using member = await start("LOCALHOST:1", { logger: SILENT });
+      assertEquals(await statuses(member, "127.0.0.1"), [200]);
+      assertEquals(await statuses(member, REMOTE_HOST), [403]);
     });
 
     it("refuses callers of an ordinary HTTPS server, but not of one with mutual TLS", async () => {

@@ -17,23 +17,27 @@ export const ROUTE_GUARD: unique symbol = Symbol("routeGuard");
 /** The requests whose client certificate `listen()` has verified. */
 export const verifiedRequests: WeakSet<Request> = new WeakSet();
 
-/** Browsers and reverse proxies add these. Members reach each other directly, and the public must not. */
-const OUTSIDE_HEADERS = ["origin", "forwarded", "x-forwarded-for", "x-real-ip"];
+/** Reverse proxies add these. Members reach each other directly, and the public must not. */
+const PROXY_HEADERS = ["forwarded", "x-forwarded-for", "x-real-ip"];
 /** These show a proxy too, but a service mesh may add them to the members' own requests. */
 const MESH_HEADERS = ["via", "x-forwarded-host", "x-forwarded-proto"];
 
 const GIVE_SECRET = "give all members one 'secret'";
+const GIVE_LONG_SECRET = `${GIVE_SECRET} of at least ${MIN_SECRET_CHARS} characters`;
+const PASS_ADDRESS = "pass your server's second argument on to routes().fetch";
 const OR_OPEN = "To admit anyone, set secret: false";
 /** The log message for each kind of caller that is refused. */
 const REFUSALS = {
   unverified:
     `refused a caller whose certificate its server has not verified: ${GIVE_SECRET}, or serve routes() by listen() with 'tls.requestClientCert'. ${OR_OPEN}`,
   unknown:
-    `refused a caller of unknown address, as there is no secret: pass your server's second argument on to routes().fetch, or ${GIVE_SECRET}. ${OR_OPEN}`,
+    `refused a caller of unknown address, as there is no secret: ${PASS_ADDRESS}, or ${GIVE_SECRET}. ${OR_OPEN}`,
   remote:
     `refused a caller from another machine or through a proxy, as there is no secret: ${GIVE_SECRET}. ${OR_OPEN}`,
-  guessable:
-    `refused a caller from another machine, as the secret is short: ${GIVE_SECRET} of at least ${MIN_SECRET_CHARS} characters`,
+  unknownWithShortSecret:
+    `refused a caller of unknown address, as the secret is short: ${PASS_ADDRESS}, or ${GIVE_LONG_SECRET}`,
+  remoteWithShortSecret:
+    `refused a caller from another machine or through a proxy, as the secret is short: ${GIVE_LONG_SECRET}`,
 };
 
 /** A member whose callers the guard must check. */
@@ -55,7 +59,7 @@ export function inheritRouteGuard(transport: Transport): object {
 
 /** Whether a request's headers show a browser or a reverse proxy. */
 export function isFromOutside({ headers }: Request): boolean {
-  return OUTSIDE_HEADERS.some((name) => headers.has(name));
+  return headers.has("origin") || PROXY_HEADERS.some((name) => headers.has(name));
 }
 
 /** Decides who may use the routes of a transport. One that carries no member admits anyone. */
@@ -113,9 +117,10 @@ export class RouteGuard {
       if (hasVerifiedClient(request, env)) return undefined;
       if (!hasSecret) return REFUSALS.unverified;
     }
-    if (hasSecret) return isRemoteRequest(request, env) ? REFUSALS.guessable : undefined;
-    if (remoteAddrOf(request, env) === "unknown") return REFUSALS.unknown;
-    return isLocalRequest(request, env) ? undefined : REFUSALS.remote;
+    const from = remoteAddrOf(request, env);
+    if (from === "unknown") return hasSecret ? REFUSALS.unknownWithShortSecret : REFUSALS.unknown;
+    if (isFromThisMachine(request, from) && !request.headers.has("origin")) return undefined;
+    return hasSecret ? REFUSALS.remoteWithShortSecret : REFUSALS.remote;
   }
 }
 
@@ -127,16 +132,18 @@ export function hasVerifiedClient(request: Request, env: unknown): boolean {
   return socket?.authorized === true && socket.getPeerCertificate()?.raw !== undefined;
 }
 
-/** Whether the caller's address is known, and is not loopback. */
-export function isRemoteRequest(request: Request, env: unknown): boolean {
-  const from = remoteAddrOf(request, env);
-  return from !== "unknown" && !isLoopbackAddr(from);
-}
-
-/** A default nginx shows only by `connection: close`, and a default HAProxy by the public host. */
-export function isLocalRequest(request: Request, env: unknown): boolean {
-  return isLoopbackAddr(remoteAddrOf(request, env)) && !isFromOutside(request) &&
-    !MESH_HEADERS.some((name) => request.headers.has(name)) &&
-    request.headers.get("connection") !== "close" &&
-    isLoopbackAddr(request.url.split("/")[2] ?? "");
+/**
+ * Whether a request comes from loopback, shows no proxy, and was sent by no web page of another host.
+ * A default nginx shows only by `connection: close`, and a default HAProxy by the public host.
+ *
+ * @param from The caller's address.
+ */
+export function isFromThisMachine(
+  { url, headers }: Pick<Request, "url" | "headers">,
+  from: string,
+): boolean {
+  return isLoopbackAddr(from) &&
+    ![...PROXY_HEADERS, ...MESH_HEADERS].some((name) => headers.has(name)) &&
+    headers.get("connection") !== "close" &&
+    [url, headers.get("origin") ?? url].every((one) => isLoopbackAddr(one.split("/")[2] ?? ""));
 }
