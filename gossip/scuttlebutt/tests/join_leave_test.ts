@@ -2,7 +2,7 @@
 import { assert, assertEquals } from "@std/assert";
 import { describe, it } from "node:test";
 import { addressOf, block, entry, LABEL, Solo, source, TAG } from "./_harness.ts";
-import type { StreamMessage } from "../messages.ts";
+import { REJECT_BEHIND, REJECT_VERSION, type StreamMessage } from "../messages.ts";
 import { encodeStream } from "../wire/codec.ts";
 
 function replyFrom(id: string, label = LABEL): StreamMessage {
@@ -252,6 +252,21 @@ describe("leave", () => {
     solo.respond(opened[2]!.exchange, ackFrom("c"));
     assertEquals(solo.of("done"), [{ type: "done", operation, count: 3 }]);
     assertEquals(solo.core.scuttlebuttStats.streamsOutbound, 3);
+  });
+
+  it("sends again to a peer that is behind, but only while that peer advances", () => {
+    const solo = crowd("b");
+    for (const key of "xyz") solo.upsert(key, "v");
+    solo.leave();
+    const reject = (code, a) =>
+      solo.respond(solo.of("exchange")[0]!.exchange, { type: "reject", code, a, b: 0 });
+    for (const version of [0, 1, 1]) reject(REJECT_BEHIND, version);
+    assertEquals(solo.of("exchange"), []);
+    assert(solo.of("failed")[0]!.error.includes("lacks this node's last writes"));
+
+    solo.leave();
+    reject(REJECT_VERSION, 0);
+    assert(solo.of("failed")[0]!.error.includes("rejected with code 2"));
   });
 
   it("tries another peer for each failure", () => {

@@ -240,6 +240,25 @@ describe("applying entries", () => {
     assertEquals(pages, [[3], [4, 5], [6, 7]]);
   });
 
+  it("takes no entries once the backlog reaches its bound, but answers an empty append", () => {
+    const { core } = new Solo({ options: { maxApplyingBytes: 1, maxBacklogBytes: 17 } });
+    const append = (prevIndex, length) => {
+      const entries = entriesAfter(prevIndex, Array(length).fill(1))
+        .map((entry) => ({ ...entry, data: Uint8Array.of(0) })); // each counts as 17 bytes
+      const body = { term: 1, prevIndex, prevTerm: 1, commit: prevIndex + length, entries };
+      const message = { type: "append", from: "b", to: "a", ...body };
+      const effects = core.step({ type: "message", message }, 0);
+      for (const { token } of of(effects, "persist")) core.step({ type: "persisted", token }, 0);
+      return effects;
+    };
+    append(1, 2); // one is being applied, and one waits
+    assertEquals(of(append(3, 1), "refused").map(({ reason }) => reason), ["backlog"]);
+    assertEquals(sent(append(3, 0), "appendReply").length, 1);
+    core.step({ type: "applied", index: 2 }, 0);
+    append(3, 1);
+    assertEquals(core.status.lastIndex, 4);
+  });
+
   it("replays committed entries after the snapshot on restart", () => {
     const cluster = new Cluster({ members: ["a"] });
     cluster.elect("a");
