@@ -77,6 +77,8 @@ for (const [outcome, check, places] of TABLE) {
   describe(`${outcome} if`, () => {
     for (const place of places) {
       for (const [name, misbehave] of Object.entries(FAULTS)) {
+        // A write that returns at once is indistinguishable from one that has worked.
+        if (place === "sink.write" && misbehave === WRONG_TYPE) continue;
         const [method, part, member] = place.split(".").reverse();
         const fault = { isOn: true, calls: 0 };
         const wrap = (target) => misbehaving(target, method, misbehave, fault);
@@ -137,15 +139,11 @@ async function answersRetry(group, { part, method, misbehave }) {
 
 async function keepsLog(group, { part, method, misbehave }) {
   const limits = { ...SLOW, snapshotEntries: 4, trailingEntries: 0 };
-  const { node, fault } = await startFaulty(group, part, method, misbehave, limits);
-  // A write that returns at once is indistinguishable from one that has worked.
-  if (method === "write" && misbehave === WRONG_TYPE) fault.isOn = false;
+  const { node } = await startFaulty(group, part, method, misbehave, limits);
   const lines = [..."abcdefghi"];
   for (const text of lines) await group.time.value(node.propose(line(text)));
-  if (fault.isOn) {
-    await untilLate(group, () => node.status.snapshotError);
-    assertEquals(group.members.get("a").log.stats.firstIndex, 1);
-  }
+  await untilLate(group, () => node.status.snapshotError);
+  assertEquals(group.members.get("a").log.stats.firstIndex, 1);
   assertEquals(node.failure, undefined);
   await group.stop("a");
   await group.start("a", alone);
