@@ -8,7 +8,7 @@ import { nodeCrypto } from "../kit/node_crypto.ts";
 import { AWAIT_PENDING_WRITES, IF_EXISTS } from "../cluster/store/caller/arguments.ts";
 import type { AdapterHost } from "./_host.ts";
 import type { CacheOptions } from "./_options.ts";
-import { StoreCalls } from "./_store_calls.ts";
+import { StoreCalls, type StoreCallsOptions } from "./_store_calls.ts";
 
 /** Keys of this length or more are hashed to exactly this length, so they cannot equal a plain key. */
 const HASHED_LENGTH = 1_024;
@@ -32,7 +32,7 @@ export class Entries<V> {
     cluster: AdapterHost,
     action: string,
     defaultName: string,
-    options: CacheOptions,
+    options: CacheOptions & StoreCallsOptions,
   ) {
     this.#calls = new StoreCalls(cluster, action, () => defaultName, options);
     this.#from = options.from;
@@ -63,7 +63,7 @@ export class Entries<V> {
   /** A TTL that has run out deletes the key. */
   set(key: string, value: V, ttlMs: number): Promise<void> {
     if (ttlMs <= 0) return this.delete(key);
-    return this.#calls.run((store, signal) =>
+    return this.#calls.write((store, signal) =>
       store.set(storeKey(key), wrap(key, value), { ttlMs, signal })
     );
   }
@@ -89,7 +89,7 @@ export class Entries<V> {
   /** Like {@link set}, but an absent key stays absent. */
   async replace(key: string, value: V, ttlMs: number): Promise<void> {
     if (ttlMs <= 0) return await this.delete(key);
-    await this.#calls.run((store, signal) => {
+    await this.#calls.write((store, signal) => {
       const options = { ttlMs, signal, [IF_EXISTS]: true };
       return store.set(storeKey(key), wrap(key, value), options);
     });
@@ -97,7 +97,7 @@ export class Entries<V> {
 
   /** Like {@link set}, but only if the key has a value that `matches`. Returns whether it had. */
   replaceIf(key: string, value: V, ttlMs: number, matches: (old: V) => boolean): Promise<boolean> {
-    return this.#calls.run(async (store, signal) => {
+    return this.#calls.write(async (store, signal) => {
       const stored = storeKey(key);
       let isReplaced = false;
       await store.update(stored, (old) => {

@@ -61,10 +61,10 @@ export function assertNoInheritedEviction(
   if (isCache(context, store)) throw disagreement(action, store);
 }
 
-function disagreement(action: string, store: string): TypeError {
+export function disagreement(action: string, store: string): TypeError {
   const quoted = JSON.stringify(store);
   return new TypeError(
-    `Cannot ${action} as two adapters share the store ${quoted} and only one has evict: "lru", which would evict the entries of both. ` +
+    `Cannot ${action} as two adapters, of this deploy or an earlier one, share the store ${quoted} and only one has evict: "lru", which would evict the entries of both. ` +
       `Give the cache its own 'name', clear its old entries from ${quoted}, and set evict: "none" on the other adapter`,
   );
 }

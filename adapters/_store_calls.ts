@@ -18,6 +18,7 @@ import { checkPolicy } from "../cluster/store/caller/arguments.ts";
 import { timedOut } from "../cluster/store/call_timeout.ts";
 import { Deadlines } from "../cluster/store/deadlines.ts";
 import { CUT_OFF_TIMEOUT_MS, failoverMs } from "../cluster/store/outages.ts";
+import { EvictionClaim } from "./_eviction_claim.ts";
 import { assertNoInheritedEviction, evictionCheck } from "./_evictions.ts";
 import type { AdapterHost, ReadyHost } from "./_host.ts";
 import type { AdapterOptions } from "./_options.ts";
@@ -27,20 +28,37 @@ import type { ComponentKey } from "../cluster/coordination/components.ts";
 const CUT_OFF_TIME: ComponentKey<() => number> = { name: "cut-off time" };
 
 const MAX_WAITING_CALLS = 10_000;
+/** A burst that a running store would accept must also fit behind a claim, which takes a few round trips. */
+const MAX_HELD_CALLS = 1_000_000;
 const SAMPLE_INTERVAL_MS = 500;
 
 type Work<V, T> = (store: ClientStore<V>, signal: AbortSignal) => Promise<T>;
 
+interface WaitingCall {
+  readonly signal: AbortSignal;
+  readonly storesValue: boolean;
+  start(): void;
+}
+
+/** Options of {@link StoreCalls}. */
+export interface StoreCallsOptions extends AdapterOptions {
+  /** Whether adapters in other processes must agree on `evict` before this one stores a value. */
+  readonly claimsEviction?: boolean;
+}
+
 /** Runs one adapter's calls on its store, in order and with a timeout. */
 export class StoreCalls<V> {
   readonly #timeoutMs: number | undefined;
-  readonly #waiting = new Queue<{ readonly signal: AbortSignal; start(): void }>();
+  readonly #waiting = new Queue<WaitingCall>();
   readonly #throttle = new LogThrottle(10_000);
   readonly #resolver: HostResolver<ReadyHost>;
   #name = "";
   #member: Cluster | undefined;
   #store: ClientStore<V> | undefined;
   #failure: Error | undefined;
+  /** Set until it is granted. Meanwhile the store is open without its policy. */
+  #claim: EvictionClaim | undefined;
+  readonly #evicts: boolean;
   #context: Caller | undefined;
   #deadlines: Deadlines;
   #longDeadlines: Deadlines;
@@ -50,10 +68,11 @@ export class StoreCalls<V> {
     cluster: AdapterHost,
     action: string,
     defaultName: (host: ReadyHost) => string,
-    options: AdapterOptions,
+    options: StoreCallsOptions,
   ) {
     const { name, evict, maxBytes, persist, timeoutMs } = options;
     this.#timeoutMs = timeoutMs;
+    this.#evicts = evict === "lru";
     const joinTimeoutMs = timeoutMs ?? CALL_TIMEOUT_MS;
     this.#deadlines = this.#longDeadlines = systemDeadlines(joinTimeoutMs, () => {
       const why = this.#resolver.outage?.message ??
@@ -68,8 +87,14 @@ export class StoreCalls<V> {
         checkPolicy(policy);
         checkEviction(host, this.#name);
         this.#member = "self" in host ? host : undefined;
-        this.#store = host.store<V>(this.#name, policy);
-        onStart((context) => this.#attach(context));
+        this.#store = host.store<V>(this.#name, options.claimsEviction ? {} : policy);
+        if (options.claimsEviction) this.#claim = this.#claimOf(host, action, options, policy);
+        onStart((context) => {
+          this.#attach(context);
+          // An idle adapter must also end the eviction of its entries.
+          if (evict === "none") this.#claim?.start();
+        });
+        if (this.#countWaiting() > 0) this.#claim?.start();
         this.#startWaiting();
       },
       fail: (error) => {
@@ -119,6 +144,11 @@ export class StoreCalls<V> {
     return this.#deadlines.run((signal) => this.#start(work, signal));
   }
 
+  /** Like {@link run}, for work that stores a value, which the adapter's claim must allow. */
+  write<T>(work: Work<V, T>): Promise<T> {
+    return this.#deadlines.run((signal) => this.#start(work, signal, true));
+  }
+
   /** Like {@link run} without `timeoutMs`, for work that grows with the store. */
   runLong<T>(work: Work<V, T>): Promise<T> {
     return this.#longDeadlines.run((signal) => this.#start(work, signal));
@@ -142,20 +172,65 @@ export class StoreCalls<V> {
     }
   }
 
-  #start<T>(work: Work<V, T>, signal: AbortSignal): Promise<T> {
+  #claimOf(
+    host: ReadyHost,
+    action: string,
+    options: AdapterOptions,
+    policy: StoreOptions,
+  ): EvictionClaim {
+    return new EvictionClaim({
+      ...options,
+      action,
+      host,
+      store: this.#name,
+      memberContext: () => this.engine,
+      onSettled: (error) => {
+        if (error === undefined) {
+          this.#claim = undefined;
+          this.#store = host.store<V>(this.#name, policy);
+        } else if (error instanceof TypeError) {
+          // Keyv reports a failed write only as an event.
+          this.warn("an adapter refuses all writes", error);
+        }
+        this.#startWaiting();
+      },
+    });
+  }
+
+  #start<T>(work: Work<V, T>, signal: AbortSignal, storesValue: boolean = false): Promise<T> {
     if (this.#failure !== undefined) throw this.#failure;
-    if (this.#store !== undefined) return work(this.#store, signal);
+    // A client that only reads may be a script that inspects a cache.
+    if (storesValue || this.#evicts || this.#member !== undefined) this.#claim?.start();
+    if (this.#store !== undefined && !this.#isHeld(storesValue) && this.#countWaiting() === 0) {
+      return this.#call(work, signal, storesValue);
+    }
     this.#resolver.request();
-    if (this.#countWaiting() >= MAX_WAITING_CALLS) {
+    if (this.#countWaiting() >= MAX_HELD_CALLS) {
+      throw new ClusterError(
+        "overloaded",
+        `Cannot use an adapter as ${MAX_HELD_CALLS} calls are waiting for its first write: make fewer at once`,
+      );
+    }
+    if (this.#store === undefined && this.#countWaiting() >= MAX_WAITING_CALLS) {
       throw new ClusterError(
         "overloaded",
         `Cannot use an adapter as ${MAX_WAITING_CALLS} calls are waiting for createClient() or Cluster.join(): await it before you accept requests`,
       );
     }
     return new Promise((resolve) => {
-      const call = async (): Promise<T> => await this.#start(work, signal);
-      this.#waiting.push({ signal, start: () => resolve(call()) });
+      const call = async (): Promise<T> => await this.#call(work, signal, storesValue);
+      this.#waiting.push({ signal, storesValue, start: () => resolve(call()) });
     });
+  }
+
+  #call<T>(work: Work<V, T>, signal: AbortSignal, storesValue: boolean): Promise<T> {
+    if (this.#failure !== undefined) throw this.#failure;
+    if (storesValue && this.#claim !== undefined) throw this.#claim.error;
+    return work(this.#store!, signal);
+  }
+
+  #isHeld(storesValue: boolean): boolean {
+    return storesValue && this.#claim?.isPending === true;
   }
 
   #countWaiting(): number {
@@ -164,9 +239,8 @@ export class StoreCalls<V> {
   }
 
   #startWaiting(): void {
-    while (this.#waiting.size > 0) {
-      const { signal, start } = this.#waiting.shift();
-      if (!signal.aborted) start();
+    while (this.#countWaiting() > 0 && !this.#isHeld(this.#waiting.at(0)!.storesValue)) {
+      this.#waiting.shift().start();
     }
   }
 

@@ -146,6 +146,79 @@ describe("adapters that share a store", () => {
     },
   );
 
+  for (const create of [keyvStore, unstorageDriver]) {
+    const store = create === keyvStore ? "keyv" : "unstorage";
+    const open = (host, options) => {
+      const adapter = create(() => host, options);
+      return {
+        set: (key) => (adapter.set ?? adapter.setItem).call(adapter, key, "1"),
+        get: (key) => (adapter.get ?? adapter.getItem).call(adapter, key),
+      };
+    };
+
+    it(`refuse the writes of a second process's unnamed ${store} cache, which sets no policy`, async () => {
+      const { members: [a, b], warnings } = await clusterOf("ab");
+      await open(a).set("revoked");
+      const cache = open(b, { evict: "lru" });
+      for (const key of "xy") await assertRejects(() => cache.set(key), TypeError, "own 'name'");
+      assert(!isCache(runtimeOf(b), store));
+      assert(warnings.includes("an adapter refuses all writes"));
+      assertEquals(await cache.get("revoked"), "1");
+    });
+
+    it(`refuse writes to another process's unnamed ${store} cache, until evict is none`, async () => {
+      const { members: [a, b, c] } = await clusterOf("abc");
+      await open(a, { evict: "lru" }).set("page");
+      await open(c, { evict: "lru" }).set("page");
+      assert(isCache(runtimeOf(a), store));
+      const refused = open(b);
+      await assertRejects(() => refused.set("revoked"), TypeError, 'set evict: "none"');
+      assertEquals(await refused.get("page"), "1");
+      await open(b, { evict: "none" }).set("revoked");
+      await refused.set("revoked");
+      assert(!isCache(runtimeOf(b), store));
+    });
+
+    it(`let only one of two disagreeing ${store} adapters store values, if both start at once`, async () => {
+      const { members: [a, b] } = await clusterOf("ab");
+      const writes = [open(a).set("revoked"), open(b, { evict: "lru" }).set("page")];
+      const [plain, cache] = (await Promise.allSettled(writes)).map(({ reason }) => !reason);
+      assertEquals([cache, isCache(runtimeOf(b), store)], [!plain, !plain]);
+    });
+
+    it(`keep the order of the first calls to ${store}`, async () => {
+      const cache = open((await clusterOf("ab")).members[0], { evict: "lru" });
+      const [before, , after] = await Promise.all([cache.get("k"), cache.set("k"), cache.get("k")]);
+      assertEquals([before ?? null, after], [null, "1"]);
+    });
+  }
+
+  it("continue a cache of an earlier release, which has a policy and no claim", async () => {
+    const { members: [a, b] } = await clusterOf("ab");
+    await a.store("keyv", { evict: "lru" }).set("page", "1");
+    assertEquals(await keyvStore(b, { evict: "lru" }).set("page", "2"), true);
+  });
+
+  it("accept a burst as their first calls", async () => {
+    const cache = keyvStore((await clusterOf("a")).members[0], { evict: "lru" });
+    const stored = await cache.setMany(range(10_001).map((key) => ({ key, value: "1" })));
+    assert(stored.every(Boolean));
+  });
+
+  it("do not block a restore by their claim", memberOnly("policies"), async () => {
+    const { members: [a] } = await clusterOf("a");
+    const backup = await new Response(a.backup()).blob();
+    await keyvStore(a, { evict: "lru" }).set("page", "1");
+    await a.restore(backup.stream());
+  });
+
+  it("make no cache of an earlier release's entries", memberOnly("policies"), async () => {
+    const { members: [a, b] } = await clusterOf("ab");
+    await a.store("keyv").set("revoked", "1");
+    await assertRejects(() => keyvStore(b, { evict: "lru" }).set("page", "1"), TypeError);
+    assertEquals(await keyvStore(a).set("revoked", "2"), true);
+  });
+
   it("must agree on evict, in either order, and the refused one changes no policy", async () => {
     const { members: [a] } = await clusterOf("a");
     await keyvStore(a).set("revoked", "1");

@@ -70,7 +70,8 @@ export function keyvStore(
 ): KeyvStore {
   const action = "create a Keyv store";
   checkArguments(action, cluster, options, ["from"]);
-  return new ClusterKeyvStore(new Entries(cluster, action, "keyv", options));
+  const claimsEviction = options.name === undefined;
+  return new ClusterKeyvStore(new Entries(cluster, action, "keyv", { ...options, claimsEviction }));
 }
 
 /** Takes relative TTLs, which Keyv 6 converts to. It requires the methods to be `async`. */

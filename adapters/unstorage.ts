@@ -78,7 +78,11 @@ export function unstorageDriver(
   checkArguments(action, cluster, options, ["from", "ttl"]);
   const { ttl = 0 } = options;
   assertRange(action, "ttl", ttl, { type: "number", min: 0 });
-  const entries = new Entries<unknown>(cluster, action, "unstorage", options);
+  const claimsEviction = options.name === undefined;
+  const entries = new Entries<unknown>(cluster, action, "unstorage", {
+    ...options,
+    claimsEviction,
+  });
   const get = async (key: string) => (await entries.get(key) ?? null) as string | object | null;
   const set = async (key: string, value: unknown, item?: ItemOptions) => {
     const seconds = item?.ttl ?? ttl;

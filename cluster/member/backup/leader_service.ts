@@ -13,7 +13,7 @@ import { StoppedError } from "../../../kit/stopped_error.ts";
 import { pause, within } from "../../../kit/scheduling/clock_waits.ts";
 import type { StoreContext } from "../../store/caller/member.ts";
 import type { Change, Write } from "../../store/core/change.ts";
-import { storeNamespace } from "../../store/core/keys.ts";
+import { EVICTION_CLAIMS_STORE, storeNamespace } from "../../store/core/keys.ts";
 import type { PointInTime } from "../../store/core/replica/point_in_time.ts";
 import type { PartitionLeader } from "../../store/server/partition_leader.ts";
 import type { Table } from "../../store/table/table.ts";
@@ -214,11 +214,11 @@ export class LeaderService {
       case "occupied": {
         if (leader.core.executor.procedures.values().some((one) => one.isEmptying?.())) return null;
         const { stores = [] } = this.#context.state;
-        const caches = new Set(
+        const disposable = new Set(
           stores.flatMap(({ name, evict }) => evict ? storeNamespace(name) : []),
-        );
+        ).add(storeNamespace(EVICTION_CLAIMS_STORE));
         return userTablesOf(leader, this.formats).map(({ prefix }) => prefix)
-          .filter((namespace) => !caches.has(namespace)).take(MAX_NAMESPACES).toArray();
+          .filter((namespace) => !disposable.has(namespace)).take(MAX_NAMESPACES).toArray();
       }
       case "load":
         if (request.probe !== undefined) {

@@ -115,6 +115,9 @@ export function namespaceOf(key: string): string {
   return key.slice(0, (isGrouped(key) ? key.indexOf('"', 3) : key.indexOf("\0")) + 1);
 }
 
+/** The store in which adapters record whether their default store evicts. It does not block a restore. */
+export const EVICTION_CLAIMS_STORE = "adapters:evict";
+
 /** The namespace of a store. */
 export function storeNamespace(name: string): string {
   return `${name}\0`;
