@@ -37,10 +37,17 @@ import { type Setting, settingOf } from "./setting.ts";
 import { STORE_METHODS, storeOf } from "./store/store.ts";
 import type { Store, StoreOptions } from "./store/types.ts";
 import { announceClosing } from "./member/closing.ts";
+import { computingDuringStart } from "./member/handles/early_cache.ts";
 import { internalsOf } from "./member/internals.ts";
 import type { ClusterView, Member, Partition } from "./coordination/view.ts";
 import { LocalLifecycle } from "./local_lifecycle.ts";
-import { assertRange, assertString } from "../kit/pure/arguments.ts";
+import {
+  assertKnownIfRecord,
+  assertNoOptions,
+  assertRange,
+  assertString,
+  signalOf,
+} from "../kit/pure/arguments.ts";
 import { ADMIN } from "./member/admin_endpoint.ts";
 import { backupStream, progressOf, restoreStream } from "./member/backup/streams.ts";
 import {
@@ -226,6 +233,7 @@ export class Cluster extends TypedEventTarget<ClusterEventMap> implements AsyncD
 
   /** The routes for traffic between members: `app.route("/", cluster.routes())`, before any login, in an app without a `basePath`. */
   routes(): Hono {
+    assertNoOptions("create routes", arguments[0]);
     return this.#lifecycle.transport?.routes() ?? new App();
   }
 
@@ -261,7 +269,9 @@ export class Cluster extends TypedEventTarget<ClusterEventMap> implements AsyncD
       waiting: (promise) => this.#lifecycle.waiting(promise),
       isPaced: true,
     });
-    return this.#lifecycle.early.wrap(store, STORE_METHODS, ["set", "add"], options?.timeoutMs);
+    const { early } = this.#lifecycle, { evict, timeoutMs } = options ?? {};
+    const held = early.wrap(store, STORE_METHODS, ["set", "add"], timeoutMs);
+    return evict === "lru" ? computingDuringStart(store, held, early, timeoutMs) : held;
   }
 
   /**
@@ -280,6 +290,7 @@ export class Cluster extends TypedEventTarget<ClusterEventMap> implements AsyncD
    */
   setting<V>(name: string): Setting<V> {
     this.#assertConsensus("use a setting");
+    assertNoOptions("use a setting", arguments[1]);
     const setting = settingOf<V>(
       name,
       (action) => this.#lifecycle.running(action),
@@ -310,6 +321,7 @@ export class Cluster extends TypedEventTarget<ClusterEventMap> implements AsyncD
    */
   backup(options: BackupOptions = {}): ReadableStream<Uint8Array> {
     this.#assertConsensus("back up");
+    assertKnownIfRecord("back up", options, ["onProgress", "signal"]);
     const admin = this.#lifecycle.running("back up").connect(ADMIN);
     return backupStream(
       (signal) => admin.backup(progressOf(options), { signal }),
@@ -328,14 +340,15 @@ export class Cluster extends TypedEventTarget<ClusterEventMap> implements AsyncD
   async restore(stream: ReadableStream<Uint8Array>, options: BackupOptions = {}): Promise<void> {
     this.#assertConsensus("restore");
     const admin = this.#lifecycle.running("restore").connect(ADMIN);
-    const { signal } = options;
+    const signal = signalOf("restore", options, "onProgress");
     await this.#lifecycle.waiting(
       restoreStream(stream, (read) => admin.restore(read, progressOf(options), { signal })),
     );
   }
 
   /** Ends an unfinished {@link restore}, such as one whose process has died, and deletes what it has loaded. */
-  async cancelRestore({ signal }: CallOptions = {}): Promise<void> {
+  async cancelRestore(options: CallOptions = {}): Promise<void> {
+    const signal = signalOf("cancel a restore", options);
     this.#assertConsensus("cancel a restore");
     signal?.throwIfAborted();
     await this.#lifecycle.waiting(
@@ -378,6 +391,7 @@ export class Cluster extends TypedEventTarget<ClusterEventMap> implements AsyncD
   }
 
   #end(permanent: boolean, options: CloseOptions): Promise<void> {
+    assertKnownIfRecord("close", options, ["drain", "signal"]);
     const ended = this.#lifecycle.end(permanent, options);
     announceClosing(internalsOf(this, "close"));
     return ended;
@@ -389,7 +403,9 @@ export class Cluster extends TypedEventTarget<ClusterEventMap> implements AsyncD
   }
 
   /** Updates this member's attributes; omitted ones are unchanged. @throws {TypeError | RangeError} As the constructor does. */
-  async updateSelf(changes: MemberOptions, { signal }: CallOptions = {}): Promise<void> {
+  async updateSelf(changes: MemberOptions, options: CallOptions = {}): Promise<void> {
+    const signal = signalOf("change this member", options);
+    assertKnownIfRecord("change this member", changes, ["zone", "weight", "services", "metadata"]);
     const runtime = this.#lifecycle.running("change this member");
     const member = memberOptions({ ...this.#lifecycle.options.member, ...changes });
     const { weight, zone, services, metadata } = profileOf(
@@ -412,7 +428,8 @@ export class Cluster extends TypedEventTarget<ClusterEventMap> implements AsyncD
   }
 
   /** Sets a member's `weight` to 0 and resolves once it has no replicas. A restart or removal restores its weight. */
-  async drain(member: string, { signal }: CallOptions = {}): Promise<void> {
+  async drain(member: string, options: CallOptions = {}): Promise<void> {
+    const signal = signalOf("drain a member", options);
     assertString("drain a member", "member", member);
     if (member !== this.self.name) this.#assertConsensus("drain another member");
     await this.#lifecycle.waiting(drain(this.#lifecycle.running("drain a member"), member, signal));
@@ -427,8 +444,9 @@ export class Cluster extends TypedEventTarget<ClusterEventMap> implements AsyncD
    */
   async remove(
     member: string,
-    { force, signal }: CallOptions & { readonly force?: boolean } = {},
+    options: CallOptions & { readonly force?: boolean } = {},
   ): Promise<void> {
+    const signal = signalOf("remove a member", options, "force"), { force } = options;
     assertString("remove a member", "member", member);
     const runtime = this.#lifecycle.running("remove a member");
     await this.#lifecycle.waiting(remove(runtime, member, { force: force === true, signal }));
@@ -438,8 +456,9 @@ export class Cluster extends TypedEventTarget<ClusterEventMap> implements AsyncD
   async transferLeadership(
     of: string | PartitionId,
     to: string,
-    { signal }: CallOptions = {},
+    options: CallOptions = {},
   ): Promise<void> {
+    const signal = signalOf("transfer a leadership", options);
     assertString("transfer a leadership", "to", to);
     this.#assertConsensus("choose a leader");
     const runtime = this.#lifecycle.running("transfer a leadership");
@@ -450,8 +469,9 @@ export class Cluster extends TypedEventTarget<ClusterEventMap> implements AsyncD
 
   /** Rebalances now instead of waiting for the automatic rebalance. `dryRun` only returns the planned moves. */
   async rebalance(
-    { dryRun = false, signal }: CallOptions & { readonly dryRun?: boolean } = {},
+    options: CallOptions & { readonly dryRun?: boolean } = {},
   ): Promise<Rebalance> {
+    const signal = signalOf("rebalance", options, "dryRun"), { dryRun = false } = options;
     const runtime = this.#lifecycle.running("rebalance");
     // Without consensus every change applies immediately, so no move is pending.
     if (backendOf(runtime.coordination)!.hasConsensus === false) {
@@ -462,7 +482,8 @@ export class Cluster extends TypedEventTarget<ClusterEventMap> implements AsyncD
   }
 
   /** Pauses rebalancing for 0 to 86,400,000 ms; repairs continue. 0 ends a pause. */
-  async pauseRebalancing(forMs: number, { signal }: CallOptions = {}): Promise<void> {
+  async pauseRebalancing(forMs: number, options: CallOptions = {}): Promise<void> {
+    const signal = signalOf("pause rebalancing", options);
     assertRange("pause", "forMs", forMs, { min: 0, max: 86_400_000 });
     this.#assertConsensus("pause rebalancing");
     await this.#lifecycle.waiting(
@@ -476,7 +497,8 @@ export class Cluster extends TypedEventTarget<ClusterEventMap> implements AsyncD
    * waits or after the loss. Never call it while the lost members may still return. A partition that only their disks
    * have stays unavailable until you `remove()` them.
    */
-  async recover({ signal }: CallOptions = {}): Promise<void> {
+  async recover(options: CallOptions = {}): Promise<void> {
+    const signal = signalOf("recover", options);
     const runtime = this.#lifecycle.running("recover");
     await this.#lifecycle.waiting(runtime.connect(ADMIN).recover());
     await this.#lifecycle.waiting(awaitLeaders(runtime, signal));

@@ -4,6 +4,7 @@
  * @module
  */
 import { abortable } from "@std/async";
+import { signalOf } from "../kit/pure/arguments.ts";
 import type { CallOptions } from "../kit/calls.ts";
 import { watch } from "../kit/watch.ts";
 import type { SetSetting } from "./coordination/core/commands.ts";
@@ -64,14 +65,16 @@ export function settingOf<V>(
     get value() {
       return current();
     },
-    async set(value: V | undefined, { signal }: CallOptions = {}) {
+    async set(value: V | undefined, options: CallOptions = {}) {
+      const signal = signalOf(ACTION, options);
       const member = runtime(ACTION);
       const text = textFor(name, value);
       await waiting(
         enqueue(member, signal, (id) => write(member, { type: "set", name, text, id }, signal)),
       );
     },
-    async update(change: (old: V | undefined) => V | undefined, { signal }: CallOptions = {}) {
+    async update(change: (old: V | undefined) => V | undefined, options: CallOptions = {}) {
+      const signal = signalOf(ACTION, options);
       const member = runtime(ACTION);
       return await waiting(enqueue(member, signal, async (id) => {
         for (;;) {

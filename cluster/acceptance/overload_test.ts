@@ -241,6 +241,16 @@ describe("the crash of a member that had slow turns", () => {
     await machines.within(3_000, () => isWritten);
   });
 
+  it("delays a cache's fallback by one extended lease, and not by three", async () => {
+    const declare = (cluster) => cluster.store("pages", { evict: "lru" });
+    const { machines, name, leftMs } = await afterTurns(5, 300, {}, declare);
+    assert(leftMs > 5_000);
+    machines.kill("abc".replace(name, ""));
+    let value;
+    declare(machines.of(name).cluster).getOrSet("k", () => "origin").then((one) => value = one);
+    await machines.within(leftMs + 6_500, () => value === "origin");
+  });
+
   for (const restarts of [false, true]) {
     it(`drops no scheduled run under an extended lease${restarts ? ", if it restarts" : ""}`, async () => {
       const dues = [];

@@ -26,6 +26,29 @@ describe("a member that has no state yet", () => {
       await time.during(started);
       assertEquals(await time.during(cluster.store("s").get("key")), 1);
     });
+
+    it(`computes a cache's values without storing them (thread: ${thread})`, async () => {
+      const machines = await Machines.with("abc", { disk: true, thread });
+      const { time } = machines;
+      machines.kill("abc");
+      const { cluster, started } = machines.start("a");
+      const [cache, impatient] = [{}, { timeoutMs: 100 }]
+        .map((options) => cluster.store("pages", { evict: "lru", ...options }));
+      const values = [];
+      const load = (store) => store.getOrSet("k", () => "origin").then((one) => values.push(one));
+      await machines.advance(500);
+      for (const store of [cache, impatient]) load(store);
+      await machines.advance(200);
+      assertEquals(values.length, 1);
+      await machines.advance(10_000);
+      load(cache);
+      await machines.advance(10);
+      assertEquals(values, ["origin", "origin", "origin"]);
+      machines.start("b");
+      await time.during(started);
+      assertEquals(await time.during(cache.getOrSet("k", () => "stored")), "stored");
+      assertEquals(await time.during(cache.get("k")), "stored");
+    });
   }
 });
 

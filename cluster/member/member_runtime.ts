@@ -220,8 +220,9 @@ export class MemberRuntime implements DataContext, MemberEngine {
     this.requests = new StoreCaller(this, this.data, {
       id: options.writer,
       causeOf: (partition) => causeOfStall(this, partition),
+      // A slow member's longer lease has covered an election already, so the configured timing applies.
       isCutOff: (nowMs) =>
-        !this.local.hasQuorum && nowMs - this.local.leaseExpiresMs > failoverMs(this.local),
+        !this.local.hasQuorum && nowMs - this.local.leaseExpiresMs > failoverMs(this.local.timing),
     });
     this.backups = new Backups(
       this,

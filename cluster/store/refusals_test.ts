@@ -97,6 +97,56 @@ describe("a call that deletes or lists", () => {
   });
 });
 
+describe("an object's destroy", () => {
+  it("works as a callback, unless its argument may select a part", async () => {
+    const { members: [a] } = await clusterOf("a");
+    const values = [undefined, new Response(), "a:", 7, ["a"], new Set("a"), { prefix: "a" }, /a/];
+    const cart = objects(a, "cart", ({ storage, destroy }) => ({
+      async sizeAfter(at) {
+        storage.set("a", 1);
+        await Promise.resolve(values[at]).then(destroy).catch(() => {});
+        return storage.size;
+      },
+    })).get("k");
+    for (const at of values.keys()) assertEquals(await cart.sizeAfter(at), at < 2 ? 0 : 1);
+  });
+});
+
+describe("an argument that would have no effect", () => {
+  it("is refused by locks and queues", async () => {
+    const { members: [a] } = await clusterOf("a");
+    await assertRejects(() => exclusive(a, "l", () => 1, 5_000), TypeError, "'options'");
+    const add = () => queue(a, "q").add("welcome", { id: "ada" }, { delay: 1 });
+    await assertRejects(add, TypeError, "add(data, options)");
+  });
+
+  it("is refused by the methods of a member, which keeps running", async () => {
+    const { members: [a] } = await clusterOf("ab");
+    const odd = { dryrun: true };
+    const calls = [
+      () => a.backup(odd),
+      () => a.restore(new Blob().stream(), odd),
+      () => a.cancelRestore(odd),
+      () => a.updateSelf(odd),
+      () => a.updateSelf({}, odd),
+      () => a.drain("b", odd),
+      () => a.remove("b", odd),
+      () => a.transferLeadership(0, "b", odd),
+      () => a.rebalance(odd),
+      () => a.pauseRebalancing(1, odd),
+      () => a.recover(odd),
+      () => a.routes(odd),
+      () => a.setting("s", odd),
+      () => a.setting("s").set(1, odd),
+      () => a.setting("s").update(() => 1, odd),
+      () => a.close(odd),
+      () => a.leave(odd),
+    ];
+    for (const call of calls) await assertRejects(async () => await call(), TypeError, "'dryrun'");
+    await a.store("s").set("k", 1);
+  });
+});
+
 describe("a store", () => {
   it("refuses an unknown option, and names the right one", async () => {
     const { members: [a] } = await clusterOf("a");

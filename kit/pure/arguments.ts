@@ -28,6 +28,16 @@ export function assertKnownIfRecord(
   assertKnown(action, options as object, known);
 }
 
+/** Returns a call's signal. @throws {TypeError} As {@link assertKnownIfRecord}, for any option but that and `others`. */
+export function signalOf<Signal>(
+  action: string,
+  options: { readonly signal?: Signal },
+  ...others: readonly string[]
+): Signal | undefined {
+  assertKnownIfRecord(action, options, [...others, "signal"]);
+  return options.signal;
+}
+
 /** For a function that has no options. @throws {TypeError} When it is given one, which would have no effect. */
 export function assertNoOptions(action: string, options: unknown, places?: OptionPlaces): void {
   if (typeof options !== "object" || options === null || Array.isArray(options)) return;

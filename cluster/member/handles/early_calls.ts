@@ -29,6 +29,7 @@ export class EarlyCalls {
   readonly #reasons: () => readonly string[];
   readonly #calls = new Set<EarlyCall>();
   #phase: "created" | "starting" | "ended" = "created";
+  #beganMs = 0;
 
   /** @param reasons Tells what the start waits for. */
   constructor(clock: Clock, reasons: () => readonly string[]) {
@@ -41,7 +42,13 @@ export class EarlyCalls {
     return this.#phase === "starting";
   }
 
+  /** The time since the start began. */
+  get startingMs(): number {
+    return this.#clock.now() - this.#beganMs;
+  }
+
   begin(): void {
+    this.#beganMs = this.#clock.now();
     this.#phase = "starting";
   }
 

@@ -7,8 +7,6 @@ import { ClusterError } from "../../coordination/errors.ts";
 import type { Held, HeldLock } from "../../coordination/leaderships.ts";
 import type { CallOptions } from "../../../kit/calls.ts";
 import { assertBoolean, assertFunction } from "../../../kit/pure/arguments.ts";
-import { misuse } from "../../../kit/pure/options.ts";
-import { shown } from "../../../kit/pure/words.ts";
 import { assertName } from "./core/names.ts";
 
 export const ACTION = "take a lock";
@@ -80,10 +78,6 @@ export class LockHandle<Options extends LockOptions> {
   }
 
   async acquire(name: string, options?: Options): Promise<AcquiredLock | undefined> {
-    // Other libraries take a TTL or a callback here.
-    if (options !== undefined && (typeof options !== "object" || options === null)) {
-      throw new TypeError(misuse(ACTION, "'options' must be an object", shown(options)));
-    }
     return await this.#withTicket(name, options, (ticket) => {
       const { lock, release } = this.#lockOf(ticket);
       return acquiredLockOf(lock, release);

@@ -1,7 +1,7 @@
 import type { Cluster } from "../../../cluster.ts";
 import { closingOf } from "../../../member/closing.ts";
 import type { Internals } from "../../../member/internals.ts";
-import { assertKnown } from "../../../../kit/pure/options.ts";
+import { assertOptions } from "../../../../kit/pure/arguments.ts";
 import { JOB_CALLS } from "../engine/endpoint.ts";
 import { ACTION, LockHandle, type LockOptions, type TicketSource } from "../lock_handle.ts";
 import { consensusInternals } from "./access.ts";
@@ -21,7 +21,8 @@ function sessionTickets(
   let lastId = 0;
   return {
     closing: closingOf(internals),
-    assertOptions: (options) => assertKnown(ACTION, options, ["signal", "ifAvailable", "leaseMs"]),
+    assertOptions: (options) =>
+      assertOptions(ACTION, options, ["signal", "ifAvailable", "leaseMs"]),
     async take(name, options) {
       if (early.isHolding) return await early.hold(() => this.take(name, options), options);
       const { signal, ifAvailable = false } = options;

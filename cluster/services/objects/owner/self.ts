@@ -1,6 +1,7 @@
 import { ClusterError } from "../../../coordination/errors.ts";
 import { misuse } from "../../../../kit/pure/options.ts";
 import { assertNoExtra } from "../../../store/selectors.ts";
+import { isPlainObject } from "../../../store/value_forms.ts";
 import type { ObjectSocket, ObjectStorage, Self } from "../types.ts";
 import { assertName } from "../values.ts";
 import { ActivationStorage } from "./storage.ts";
@@ -86,8 +87,7 @@ export class ObjectSelf implements Self {
     return (...extra: unknown[]) => {
       const action = "destroy an object";
       this.#assertHasStorage(action);
-      // As the `alarm` handler, it is given a name and a date, neither of which selects anything.
-      if (!(extra[1] instanceof Date)) {
+      if (maySelect(extra)) {
         assertNoExtra(action, extra, "destroy(), which deletes all data of this object");
       }
       this.storage.clear();
@@ -110,4 +110,14 @@ export class ObjectSelf implements Self {
     if (this.#activation.hasStorage) return;
     throw new TypeError(misuse(action, "the option 'storage' must be true", false));
   }
+}
+
+/**
+ * Whether the arguments of `destroy` may be meant to select a part. As a callback it is given others:
+ * `undefined`, an alarm's name and date, or an instance such as a socket or a response.
+ */
+function maySelect([first, second]: readonly unknown[]): boolean {
+  if (first === undefined || first === null || second instanceof Date) return false;
+  return typeof first !== "object" || isPlainObject(first) || first instanceof RegExp ||
+    Symbol.iterator in first;
 }

@@ -9,6 +9,7 @@ import { restoring } from "../../../store/caller/failures.ts";
 import { delivered, type StoreHost } from "../../../store/caller/member.ts";
 import { type PolicyHandle, policyHandleOf } from "../../../store/caller/policy_handle.ts";
 import { pages } from "../../../store/caller/scans.ts";
+import { assertNoExtra } from "../../../store/selectors.ts";
 import { ADD_OPTIONS, assertName, policyOf, taskSettingsOf } from "./arguments.ts";
 import type { FoundTask, TaskCounts, TaskOutcome } from "../core/commands.ts";
 import { placementOf, taskName } from "../core/records.ts";
@@ -169,7 +170,8 @@ export function queueClientOf<T, R = unknown>(
 
   return {
     name: queue,
-    async add(value, options = NO_OPTIONS) {
+    async add(value, options = NO_OPTIONS, ...extra: unknown[]) {
+      assertNoExtra(ADD, extra, "add(data, options)");
       if (options !== NO_OPTIONS) assertOptions(ADD, options, ADD_OPTIONS);
       const context = servingContext(host, ADD);
       const {
