@@ -6,6 +6,7 @@
  */
 import process from "node:process";
 import type { ClientStore } from "../cluster/client/data/types.ts";
+import { clientInternalsOf } from "../cluster/member/handles/client_internals.ts";
 import { HostResolver } from "../cluster/member/handles/host_resolver.ts";
 import type { Cluster, StoreOptions } from "../cluster/mod.ts";
 import { CALL_TIMEOUT_MS } from "../cluster/coordination/core/timing.ts";
@@ -183,7 +184,7 @@ export class StoreCalls<V> {
       action,
       host,
       store: this.#name,
-      memberContext: () => this.engine,
+      memberContext: () => clientInternalsOf(host, action) ? undefined : this.#context,
       onSettled: (error) => {
         if (error === undefined) {
           this.#claim = undefined;

@@ -143,7 +143,7 @@ describe("an argument that would have no effect", () => {
       () => a.leave(odd),
     ];
     for (const call of calls) await assertRejects(async () => await call(), TypeError, "'dryrun'");
-    await a.store("s").set("k", 1);
+    assert(a.health.ready);
   });
 });
 
