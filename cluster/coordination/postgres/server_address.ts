@@ -9,6 +9,8 @@ import type { PostgresPool } from "./pool.ts";
 
 /** Each of these makes `pg` use TLS, or says not to. */
 const TLS_PARAMETERS = ["sslmode", "ssl", "sslrootcert", "sslcert", "sslkey"];
+/** With any other value of `ssl`, even `false`, `pg` throws an uncaught error once the server offers TLS. */
+const SSL_VALUES = ["true", "1", "0", "no-verify"];
 /** `pg` takes any other value of `PGSSLMODE`, even libpq's `allow`, for `disable`. */
 const MODES = ["disable", "prefer", "require", "verify-ca", "verify-full", "no-verify"];
 
@@ -26,11 +28,15 @@ export function remoteServersOf(options: PostgresPool["options"] = {}): readonly
   return isLocal ? [] : [hostPort(host, port)];
 }
 
-/** What to set, if a URL of a remote database does not say whether to use TLS. */
+/** What to set, if a URL of a remote database does not say whether to use TLS, or any URL says it wrongly. */
 export function tlsRemedy(connectionString: string): string | undefined {
   const [server] = remoteServersOf({ connectionString });
   const parameters = Object.fromEntries(urlOf(connectionString)?.searchParams ?? []);
-  if (server === undefined || TLS_PARAMETERS.some((name) => parameters[name])) return undefined;
+  const given = TLS_PARAMETERS.filter((name) => parameters[name]);
+  if (given.join() === "ssl" && !SSL_VALUES.includes(parameters.ssl!)) {
+    return `Replace ssl=${parameters.ssl} in 'connectionString', which pg does not know, by sslmode=verify-full. Without TLS: sslmode=disable`;
+  }
+  if (server === undefined || given.length > 0) return undefined;
   const mode = readVariable("PGSSLMODE") ?? "";
   if (MODES.includes(mode) || parameters.sslnegotiation === "direct") return undefined;
   return `Choose whether to encrypt the traffic to PostgreSQL at ${server}: add sslmode=verify-full to ` +
