@@ -266,7 +266,7 @@ describe("sessionStore's redirects", needs("net", "env", "read"), () => {
     await using browser = await site();
     await browser.visit(async (req) => {
       await call(req.session, "regenerate");
-      req.session.user = "x".repeat(2 ** 21);
+      req.session.user = "x".repeat(2 ** 24);
     });
     assertEquals([(await browser.failure).reason, await browser.users()], ["tooLarge", []]);
   });
@@ -493,7 +493,7 @@ describe("sessionStore", () => {
       throw new Error(`call ${++calls}`);
     });
     assertEquals((await once(process, "warning"))[0].message, "call 1");
-    store.set("id", { ...data, text: "x".repeat(2 ** 21) });
+    store.set("id", { ...data, text: "x".repeat(2 ** 24) });
     assertEquals([(await once(process, "warning"))[0].reason, calls], ["tooLarge", 1]);
     assertThrows(() => sessionStore(member, { touchAfterMs: -1 }), RangeError, "touchAfterMs");
     assertThrows(() => sessionStore(member, { ttlMs: 0 }), RangeError, "above 0");

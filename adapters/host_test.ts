@@ -130,7 +130,7 @@ describe("adapters on a client or a function", NEEDS, () => {
   it("declare their store's policy, and let a cache drop what it cannot store", async () => {
     const runtime = runtimeOf(member);
     const cache = keyvStore(client, { name: "cache", evict: "lru", maxBytes: Infinity });
-    assertEquals([await cache.set("a", "1"), await cache.set("a", "1".repeat(2e6))], [true, false]);
+    assertEquals([await cache.set("a", "1"), await cache.set("a", "1".repeat(9e6))], [true, false]);
     assertEquals(await cache.get("a"), undefined);
     await runtime.until(({ stores }) => stores?.some(({ evict }) => evict), "test");
     // A later write does not declare it again.

@@ -98,7 +98,7 @@ for (const [version, Keyv] of [[5, Keyv5], [6, Keyv6]]) {
       const { world, members, warnings } = await fiveMembers();
       const keyv = open(members[0], {}, { evict: "lru" });
       const cache = createCache({ stores: [keyv] });
-      const large = "x".repeat(2 ** 21);
+      const large = "x".repeat(2 ** 24);
       await keyv.set("key", 1);
       assertEquals([await keyv.set("key", large), await keyv.get("key")], [false, undefined]);
       assert(await cache.wrap("key", () => large) === large);
@@ -116,7 +116,7 @@ for (const [version, Keyv] of [[5, Keyv5], [6, Keyv6]]) {
     it("reports a value that is too large, and keeps the old one", async () => {
       const keyv = open((await fiveMembers()).members[0]);
       await keyv.set("key", 1);
-      await assertRejects(() => keyv.set("key", "x".repeat(2 ** 21)), Error, "at most 1048576");
+      await assertRejects(() => keyv.set("key", "x".repeat(2 ** 24)), Error, "at most 8388640");
       assertEquals(await keyv.get("key"), 1);
     });
   });

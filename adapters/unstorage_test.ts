@@ -77,7 +77,7 @@ describe("unstorageDriver", () => {
 
   it("skips an item that is too large only as a cache, and never hides misuse", async () => {
     const [member] = (await fiveMembers()).members;
-    const large = "x".repeat(2 ** 21);
+    const large = "x".repeat(2 ** 24);
     await assertRejects(() => open(member).setItem("key", large), Error, "at most");
     const cache = createStorage({ driver: unstorageDriver(member, { name: "lru", evict: "lru" }) });
     for (const value of ["old", large]) await cache.setItem("key", value);

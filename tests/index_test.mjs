@@ -251,6 +251,7 @@ import "../cluster/store/core/replication/replicator_test.ts";
 import "../cluster/store/core/replication/timelines_test.ts";
 import "../cluster/store/core/replication/write_delay_test.ts";
 import "../cluster/store/full_disk_test.ts";
+import "../cluster/store/large_values_test.ts";
 import "../cluster/store/limits_test.ts";
 import "../cluster/store/local_reads_test.ts";
 import "../cluster/store/memory/cgroup_test.ts";

@@ -28,7 +28,7 @@ app.use(async (c, next) => {
 app.route("/", (await import("./events")).default);
 app.route("/", (await import("./cache")).default);
 app.get("/pages/any", (c) => c.text(crypto.randomUUID(), 200, c.req.query()));
-app.get("/pages/large", (c) => c.text("x".repeat(2e6), 200, c.req.query()));
+app.get("/pages/large", (c) => c.text("x".repeat(9e6), 200, c.req.query()));
 app.get("/account/slow", (c) => new Promise((resolve) => held.push(() => resolve(c.text("")))));
 app.get("/settled", async (c) => c.json(await cluster.store("pages").clear({ prefix: "none" })));
 app.get("/release", (c) => c.json(held.splice(0).map((resolve) => resolve())));
@@ -176,7 +176,7 @@ describe("the recipes", needs("posix", "net", "read", "write", "run", "env", "sy
   it("expire a page, and serve one that is too large to store", async () => {
     const brief = { "cache-control": "public, max-age=1" };
     const first = await page(a, brief);
-    assertEquals((await text(a, `/pages/large?${new URLSearchParams(PUBLIC)}`)).length, 2e6);
+    assertEquals((await text(a, `/pages/large?${new URLSearchParams(PUBLIC)}`)).length, 9e6);
     await eventually("it expires", async () => await page(b, brief) !== first);
   });
 

@@ -6,6 +6,7 @@ import { describe, it } from "node:test";
 import { backendOf } from "../cluster/coordination/coordination.ts";
 import { engineInternalsOf } from "../cluster/member/internals.ts";
 import { on } from "../cluster/services/bullmq/_harness.ts";
+import { lists } from "../cluster/services/collections/mod.ts";
 import { channel, queue } from "../cluster/services/messaging.ts";
 import { objects } from "../cluster/services/objects/objects.ts";
 import { clusterOf, MIB } from "../cluster/store/_harness.ts";
@@ -14,6 +15,7 @@ import { virtualClient } from "../sim/cluster/clients/virtual_client.ts";
 import { needs } from "./_needs.ts";
 
 const KIB = 1_024;
+const LARGE = 8 * MIB + 32;
 const secret = "correct horse battery staple";
 const bytes = (length) => Buffer.alloc(length, 255);
 const BASE64 = "binary data counts a third more";
@@ -66,16 +68,35 @@ for (const [caller, options] of Object.entries(CALLERS)) {
         await engineInternalsOf(context.member, "test").waiting(body(context));
       });
 
-    check("admit 767 KiB to a store", async ({ host }) => {
+    check("admit 6 MiB to a store", async ({ host }) => {
       const store = host.store("thumbnails");
-      await store.set("k", bytes(767 * KIB));
-      await store.set("text", "x".repeat(MIB - 2));
-      const refused = (call, cause) => assertTooLarge(call, 'store "thumbnails"', MIB, cause);
-      await refused(store.set("k", bytes(768 * KIB)), BASE64);
-      await refused(store.add("k", { image: bytes(768 * KIB) }), BASE64);
+      await store.set("k", bytes(6 * MIB));
+      await store.set("text", "x".repeat(LARGE - 2));
+      const refused = (call, cause) => assertTooLarge(call, 'store "thumbnails"', LARGE, cause);
+      await refused(store.set("k", bytes(6 * MIB + 8)), BASE64);
+      await refused(store.add("k", { image: bytes(6 * MIB) }), BASE64);
       await refused(store.update("k", () => bytes(40 * MIB)), BASE64);
-      await refused(store.set("k", "x".repeat(MIB - 1)));
-      assertEquals((await store.get("k")).length, 767 * KIB);
+      await refused(store.set("k", "x".repeat(LARGE - 1)));
+      assertEquals((await store.get("k")).length, 6 * MIB);
+    });
+
+    check("admit one such item to a call or result of a list", async ({ host }) => {
+      const pages = lists(host, "pages"), page = "x".repeat(LARGE - 2);
+      await pages.push("k", [page], { maxLength: Infinity, ttlMs: 1e12 });
+      await pages.push("k", ["small"]);
+      await assertTooLarge(pages.push("k", [`${page}x`]), 'lists "pages"', LARGE);
+      await assertRejects(() => pages.push("k", [page, 1]), Error, "split them");
+      await assertRejects(() => pages.range("k"), Error, "peek()");
+      const results = [
+        await pages.range("k", { limit: 1 }),
+        (await pages.peek("k")).items,
+        await pages.shift("k", 2),
+      ];
+      assertEquals(results.map((items) => items.length === 1 && items[0] === page), [
+        true,
+        true,
+        true,
+      ]);
     });
 
     check("admit 767 KiB as a task's data and result", async ({ member, tasks }) => {
@@ -147,7 +168,9 @@ for (const [caller, options] of Object.entries(CALLERS)) {
 describe("getOrSet", () => {
   it("names the store and the cause when its value is too large to keep", async () => {
     const { members: [member], warnings } = await clusterOf("a");
-    for (const kib of [768, 769]) await member.store("pages").getOrSet("k", () => bytes(kib * KIB));
+    for (const kib of [6_145, 6_146]) {
+      await member.store("pages").getOrSet("k", () => bytes(kib * KIB));
+    }
     assertEquals(warnings.length, 1);
     assertMatch(warnings[0], /without storing it.*store "pages".*Base64/);
   });

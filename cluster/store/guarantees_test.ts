@@ -182,12 +182,12 @@ describe("store writes", () => {
     const { a } = await clusterOf("a");
     const x = (length: number) => "x".repeat(length);
     const longest = a.store(x(200));
-    await longest.set(x(4_096), x(2 ** 20 - 2), { id: x(200) });
+    await longest.set(x(4_096), x(2 ** 23 + 30), { id: x(200) });
     await longest.set("bytes", new Uint8Array(767 * 1024));
     assertThrows(() => a.store(x(201)), TypeError);
     await assertRejects(() => longest.set(x(4_097), 1), TypeError);
     await assertRejects(() => longest.set("key", 1, { id: x(201) }), TypeError);
-    await assertRejects(() => longest.set("key", x(2 ** 20 - 1)), ClusterError);
+    await assertRejects(() => longest.set("key", x(2 ** 23 + 31)), ClusterError);
   });
 });
 

@@ -81,8 +81,8 @@ describe("a value that getOrSet is computing", () => {
     const { world, leader, own, value, first, warnings } = await computing();
     const second = own.getOrSet("k", () => "again");
     await world.advance(50);
-    value.resolve("x".repeat(2 * MIB));
-    assertEquals([(await first).length, (await second).length], [2 * MIB, 2 * MIB]);
+    value.resolve("x".repeat(9 * MIB));
+    assertEquals([(await first).length, (await second).length], [9 * MIB, 9 * MIB]);
     await world.advance(100);
     assertEquals([usageOf(leader).entryBytes, warnings.length], [0, 1]);
   });

@@ -109,7 +109,7 @@ describe("Store", () => {
     assertThrows(() => a!.store(""), TypeError, "its name must have 1 to 200 characters");
     await assertRejects(() => store.set("pattern", { at: /x/ }), TypeError, "a RegExp");
     await assertRejects(() => store.set("k".repeat(5_000), 1), TypeError, "at most 4096");
-    await assertRejects(() => store.set("text", "x".repeat(1_100_000)), Error, "at most 1048576");
+    await assertRejects(() => store.set("text", "x".repeat(8_400_000)), Error, "at most 8388640");
     assertEquals(await store.get("text"), undefined);
   });
 });

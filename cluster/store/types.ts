@@ -89,7 +89,7 @@ export interface StoreEntry<V> {
  * A replicated map. Every method works on every member, and operations on one key are linearizable.
  * One member's calls on one key take effect in the order in which they were made, awaited or not.
  * A value is JSON data, which may contain `Uint8Array`, `Buffer`, `Date`, `Map`, `Set` and `bigint`,
- * of at most 1 MiB when encoded. A class instance is stored as the result of its `toJSON()`, or else
+ * of at most 8 MiB when encoded. A class instance is stored as the result of its `toJSON()`, or else
  * as a plain object. Promises, functions, non-finite numbers and instances without public data are refused. A key is a string of at most 4,096 characters.
  *
  * Invalid arguments and unknown options reject with a `TypeError` or `RangeError`. A call is retried for 30 s, and

@@ -154,7 +154,7 @@ describe("class instances in values", () => {
 
   it("have the same form in a result of getOrSet that is too large to store", async () => {
     const { members: [a] } = await clusterOf("a");
-    const text = "x".repeat(2 * MIB);
+    const text = "x".repeat(9 * MIB);
     const rows = await a.store("s").getOrSet("k", () => [row({ text }), row()]);
     assertEquals(rows, [{ ...STORED, text }, STORED]);
     assertEquals(await a.store("s").get("k"), undefined);

@@ -18,7 +18,7 @@ import {
 } from "./value_forms.ts";
 import { jsonRule, type SizeRule, tooLarge } from "./value_limits.ts";
 
-/** Of a store's value or a task's data, as JSON. */
+/** Of a task's data, as JSON. A store's value is large beyond it. */
 export const MAX_VALUE_LENGTH: number = 1024 * 1024;
 const TAG = "$bytes";
 /** A value that grows beyond this length is measured, which refuses it much sooner than tagging would. */
@@ -72,11 +72,6 @@ export function encodeStored(
   rule?: SizeRule,
 ): string {
   return encodeValue(value, maxLength, storedFormOf, rule);
-}
-
-/** The rule for the values of a store. */
-export function storeRule(store: string): SizeRule {
-  return () => jsonRule(`write to the store ${JSON.stringify(store)}`, "a value", MAX_VALUE_LENGTH);
 }
 
 /** Whether an encoded value contains binary data. */

@@ -162,7 +162,7 @@ describe("a client with the secret", needs("net", "env", "sys"), () => {
     await assertRejects(() => store.get(7), TypeError);
     await assertRejects(() => store.set("key", 1, { ttlMs: -1 }), RangeError);
     assertThrows(() => client.store("a\0b"), TypeError, "NUL");
-    await assertFails(store.set("key", "x".repeat(2 ** 20)), "tooLarge", "not-done");
+    await assertFails(store.set("key", "x".repeat(2 ** 24)), "tooLarge", "not-done");
     await assertRejects(
       () => store.get("key", { signal: AbortSignal.abort(new URIError()) }),
       URIError,

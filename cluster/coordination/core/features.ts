@@ -55,6 +55,8 @@ const LEVELS = {
 
   /** A list stores an id and the number of its oldest item, which `peek` and `drop({ through })` need. */
   listIds: 10,
+  /** Values of stores and items of lists may exceed 1 MiB. */
+  largeValues: 10,
   /** A leader refuses a call as `loading`, not as `busy`, until its procedure is loaded. */
   loadRefusals: 10,
 } as const;

@@ -7,7 +7,7 @@ import type { MemberContext } from "../../coordination/member_context.ts";
 import { MAX_TTL_MS, type Operation } from "../../store/core/operation.ts";
 import type { CallStats } from "../../store/stats.ts";
 import { END_CURSOR } from "../../store/table/table.ts";
-import { MAX_VALUE_LENGTH } from "../../store/values.ts";
+import { MAX_LARGE_LENGTH } from "../../store/large_values.ts";
 
 /** It has room for a store's name and key, each escaped as in the id of a named request. */
 export const MAX_ID_LENGTH: number = 32 * 1024;
@@ -51,7 +51,7 @@ export function subjectOf(
     return checks.map((check) => check(operation, partition, partitionOf)).find(Boolean);
   }
   const nameLength = key.indexOf("\0");
-  if (nameLength < 1 || (text?.length ?? 0) > MAX_VALUE_LENGTH || text === "") return;
+  if (nameLength < 1 || (text?.length ?? 0) > MAX_LARGE_LENGTH || text === "") return;
   if (type === "scan" || type === "clear" || type === "survey") {
     return Number.isInteger(argument) && argument >= 0 && argument < END_CURSOR ? OTHER : undefined;
   }

@@ -8,13 +8,14 @@ import { TASKS } from "../../store/core/keys.ts";
 import { operation } from "../../store/core/operation.ts";
 import { NEEDS_BUDGET } from "../../store/core/procedure.ts";
 import { END_CURSOR } from "../../store/table/table.ts";
+import { MAX_LARGE_LENGTH } from "../../store/large_values.ts";
 import { MAX_VALUE_LENGTH } from "../../store/values.ts";
 import { subjectOf } from "./operation_checks.ts";
 
 const subject = (sent) =>
   subjectOf(sent, 0, (key) => Number(key === "elsewhere"), [queueSubjectOf]);
 const LONGEST_KEY = `${"s".repeat(200)}\0${"k".repeat(4_096)}`;
-const LARGEST = "1".repeat(MAX_VALUE_LENGTH);
+const LARGEST = "1".repeat(MAX_LARGE_LENGTH);
 const ADD = {
   type: "add",
   queue: "q",
@@ -36,7 +37,7 @@ describe("a member's check of a client's operation", () => {
         [operation("read", "s\0k\0"), "reads s 1"],
         [operation("set", LONGEST_KEY, LARGEST), `writes ${"s".repeat(200)} 1`],
         [operation("increment", "s\0k", null, -0.5, MAX_TTL_MS), "writes s 1"],
-        [call({ data: LARGEST }), "procedure q 1"],
+        [call({ data: "1".repeat(MAX_VALUE_LENGTH) }), "procedure q 1"],
         [batch("a", "b"), "procedure q 2"],
       ]
     ) assertEquals(Object.values(subject(sent)).slice(0, 3).join(" "), expected);
@@ -70,7 +71,7 @@ describe("a member's check of a client's operation", () => {
         ...call(),
         ...part,
       })),
-      call({ data: LARGEST + LARGEST }),
+      call({ data: "1".repeat(2 * MAX_VALUE_LENGTH) }),
       call({ type: "recover", session: 1 }),
       call({}, "query"),
       batch("a", "elsewhere"),

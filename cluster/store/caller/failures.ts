@@ -7,6 +7,8 @@ import type { MemberContext } from "../../coordination/member_context.ts";
 import { FailedResponseError, UnsendableError } from "../../../transport/rpc/method.ts";
 import { isCollectionKey } from "../core/keys.ts";
 import { isRead, REFUSED, type Refused } from "../core/operation.ts";
+import { LACKS_MEMORY } from "../large_values.ts";
+import { MAX_VALUE_LENGTH } from "../values.ts";
 import type { Call } from "./call.ts";
 
 /** The error of a call that starts during a restore. */
@@ -51,6 +53,12 @@ export function failureOf(
   }
   if (refusal === "diskFailed") {
     return fail(refusal, "failed: its leader's disk accepts no writes. Free space on it.");
+  }
+  if (refusal === "largeValue") {
+    return fail(
+      "tooLarge",
+      `was refused: a value must have at most ${MAX_VALUE_LENGTH} characters as JSON while its leader ${LACKS_MEMORY}. Split it, or give all members more.`,
+    );
   }
   if (refusal === "restoring") return fail(refusal, "was refused: a restore is in progress.");
   if (refusal === "unsupported") {

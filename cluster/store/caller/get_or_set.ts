@@ -6,7 +6,7 @@ import type { CallTimeout } from "../call_timeout.ts";
 import { NEW_TOKEN } from "../core/leader/claims.ts";
 import { type Operation, operation } from "../core/operation.ts";
 import { deepStoredFormOf } from "../value_forms.ts";
-import { decodeValue, encodeStored, MAX_VALUE_LENGTH, storeRule } from "../values.ts";
+import { decodeValue } from "../values.ts";
 import { warnOnce } from "./arguments.ts";
 import type { Served } from "./call.ts";
 import type { StoreHost } from "./member.ts";
@@ -25,6 +25,7 @@ export interface Miss {
   readonly ttlMs: number;
   readonly signal: AbortSignal | undefined;
   readonly compute: () => unknown;
+  readonly encode: (value: unknown) => string;
   /** Limits each request, but not the computation. */
   readonly timeout: CallTimeout | undefined;
   /** Whether an error is an outage of a cache, during which values are computed and not stored. */
@@ -182,12 +183,12 @@ export class SingleFlight {
 
   /** `text` is absent if the value cannot be stored. */
   async #compute(miss: Miss): Promise<Pick<Loaded, "value"> & { readonly text?: string }> {
-    const { store, compute } = miss;
+    const { compute, encode } = miss;
     await this.#waiting(this.#context.pacer.start());
     const computed = await compute();
     if (computed === undefined) return { value: () => undefined };
     try {
-      const text = encodeStored(computed, MAX_VALUE_LENGTH, storeRule(store));
+      const text = encode(computed);
       return { text, value: () => decodeValue(text) };
     } catch (error) {
       this.#notStored(miss, error);

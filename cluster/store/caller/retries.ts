@@ -26,7 +26,7 @@ export class Retries {
   schedule(call: Call, isRestoring: boolean): boolean {
     const { clock, local } = this.#context;
     const { refusal } = call, nowMs = clock.now(), ageMs = nowMs - call.startedMs;
-    const isFinal = refusal === "full" || refusal === "unsupported" ||
+    const isFinal = refusal === "full" || refusal === "unsupported" || refusal === "largeValue" ||
       (refusal === "followerFull" && ageMs >= FOLLOWER_FULL_MS) ||
       (refusal === "restoring" && isRestoring) ||
       // A leader whose disk fails hands off within a lease, if another replica can take over.

@@ -14,12 +14,12 @@ import { SingleFlight } from "./get_or_set.ts";
 import { delivered, type StoreHost } from "./member.ts";
 import { storeNamespace } from "../core/keys.ts";
 import type { GetOrSetOptions, ReadOptions, StoreOptions, WriteOptions } from "../types.ts";
-import { decodeValue, encodeStored, MAX_VALUE_LENGTH, storeRule } from "../values.ts";
+import { type Encode, encoderOf } from "../large_values.ts";
+import { decodeValue } from "../values.ts";
 import { CallTimeout } from "../call_timeout.ts";
 import { isCache } from "../outages.ts";
 import { isOutage } from "../../coordination/errors.ts";
 import { selectedPrefix } from "../selectors.ts";
-import type { SizeRule } from "../value_limits.ts";
 import type { Caller, Returned } from "../../coordination/engine.ts";
 import { isLocal, STORES, type Stores } from "./endpoint.ts";
 import { contentOf, type UpdateInstruction } from "../update_results.ts";
@@ -51,15 +51,6 @@ export const decode = <V>(text: string | null | undefined): V | undefined =>
 
 const PACED: WriteSettings = { isPaced: true };
 
-function encode(value: unknown, rule: SizeRule): string | null {
-  return value === undefined ? null : encodeStored(value, MAX_VALUE_LENGTH, rule);
-}
-
-function replacementOf(result: unknown, rule: SizeRule): Replacement {
-  const { keepsValue, value, ttlMs } = contentOf(result);
-  return { text: keepsValue ? undefined : encode(value, rule), ttlMs };
-}
-
 function settingsOf(
   { id, confirm = "all", signal }: WriteOptions,
   isPaced: boolean,
@@ -81,7 +72,7 @@ export class StoreCalls {
   readonly #name: string;
   readonly #host: StoreHost<Caller>;
   readonly #defaultTtlMs: number;
-  readonly #sizeRule: SizeRule;
+  readonly #encodeValue: Encode;
   /** Set by `enter`. */
   stores!: Stores;
   /** Every method of the handle can reach this. */
@@ -96,7 +87,7 @@ export class StoreCalls {
     this.namespace = storeNamespace(name);
     this.#name = name;
     this.#host = host;
-    this.#sizeRule = storeRule(name);
+    this.#encodeValue = encoderOf(`write to the store ${JSON.stringify(name)}`, "a value");
     this.#defaultTtlMs = checkedTtlMs(ttlMs ?? Infinity);
     this.#evicts = evict === "lru";
     this.timeout = timeoutMs === undefined
@@ -119,6 +110,15 @@ export class StoreCalls {
 
   #ttlOf(ttlMs: number | undefined): number {
     return ttlMs === undefined ? this.#defaultTtlMs : checkedTtlMs(ttlMs);
+  }
+
+  #encode(value: unknown): string | null {
+    return value === undefined ? null : this.#encodeValue(value, this.#engine!);
+  }
+
+  #replacementOf(result: unknown): Replacement {
+    const { keepsValue, value, ttlMs } = contentOf(result);
+    return { text: keepsValue ? undefined : this.#encode(value), ttlMs };
   }
 
   read(key: string, options: InternalReadOptions): Returned<ReadResult> {
@@ -185,7 +185,7 @@ export class StoreCalls {
         this.#host.partition(key),
         this.namespace + key,
         type,
-        encode(value, this.#sizeRule),
+        this.#encode(value),
         argument,
         this.#ttlOf(options.ttlMs),
         settings,
@@ -210,7 +210,7 @@ export class StoreCalls {
       this.#name,
       this.#host.partition(key),
       this.namespace + key,
-      (old) => inCallerContext(() => replacementOf(change(decode<V>(old)), this.#sizeRule)),
+      (old) => inCallerContext(() => this.#replacementOf(change(decode<V>(old)))),
       this.#ttlOf(options.ttlMs),
       settings,
     );
@@ -266,6 +266,7 @@ export class StoreCalls {
       ttlMs,
       signal: options.signal,
       compute,
+      encode: (value: unknown) => this.#encodeValue(value, context),
       timeout,
       tolerates: (error: unknown) => this.#toleratesOutage(error),
     };

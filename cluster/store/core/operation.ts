@@ -215,6 +215,8 @@ export const REFUSALS = [
   "noPolicy",
   /** The leader's `Procedure` is not loaded yet. The client retries, also one that takes this for `interrupted`. */
   "loading",
+  /** The leader has too little memory for a large value. */
+  "largeValue",
 ] as const;
 
 /** The request was not served. */

@@ -40,6 +40,8 @@ export interface Procedure {
    * otherwise fails if it has {@link NEEDS_BUDGET}.
    */
   grows(operation: Operation): boolean;
+  /** The length of the longest value in a call, if the limit on the values of stores applies to it. */
+  valueLengthOf?(operation: Operation): number;
   /** Whether deleted data is still being removed, so that a call that grows waits instead of failing. */
   expectsRoom?(operation: Operation): boolean;
   /** A key of the consumer that a call is charged to. Only a full member needs it. */

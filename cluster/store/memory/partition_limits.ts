@@ -10,6 +10,8 @@ import type { Replica } from "../core/replica/replica.ts";
 import { fitsReserve } from "../core/memory/reserve.ts";
 import { PORTIONS } from "../core/memory/thresholds.ts";
 import type { Usage } from "../core/memory/usage.ts";
+import { hasMemoryForLargeValues } from "../large_values.ts";
+import { MAX_VALUE_LENGTH } from "../values.ts";
 import type { Pressure } from "../wire/methods.ts";
 import { ALL_DATA, type MemoryBudget } from "./budget.ts";
 
@@ -85,6 +87,10 @@ export class PartitionLimits implements Limits {
     return usage.uncommittedBytes > limitBytes || ownBytes > MAX_PARTITION_BYTES
       ? REFUSED.busy
       : undefined;
+  }
+
+  refuseValue(length: number): Refused | undefined {
+    return length <= MAX_VALUE_LENGTH || hasMemoryForLargeValues() ? undefined : REFUSED.largeValue;
   }
 
   refuseGrowth(key: string): Refused | undefined {

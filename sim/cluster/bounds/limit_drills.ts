@@ -30,7 +30,7 @@ const commandLength: Measure = (text) =>
   JSON.stringify(["addJobs", `bull:${NAME}`, [jobOf("within", text, 0)]]).length;
 
 const VALUE_LIMITS: Readonly<Record<Kind, readonly [size: number, measure: Measure]>> = {
-  store: [MIB, jsonCharacters],
+  store: [8 * MIB + 32, jsonCharacters],
   queue: [MIB, jsonCharacters],
   objects: [MIB, jsonBytes],
   bullmq: [MAX_COMMAND_LENGTH, commandLength],

@@ -315,7 +315,7 @@ describe("lists and sets", () => {
     for (const _ of range(5)) await list.push("k", [large]);
     await assertRefused(list.range("k"), "tooLarge", "with a lower 'limit'");
     await assertRefused(list.push("k", range(5).map(() => large)), "tooLarge", "split them");
-    await assertRefused(list.push("k", [large + large]), "tooLarge", 'the lists "x"');
+    await assertRefused(list.push("k", [large.repeat(9)]), "tooLarge", 'the lists "x"');
     await assertRefused(set.add("k", names(10_001)), "tooLarge", "at most 10000");
     for (
       const [call, Type, text] of [

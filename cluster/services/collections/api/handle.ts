@@ -193,7 +193,7 @@ export class Handle {
       invalid(`'id' must have 1 to ${MAX_ID_LENGTH} characters`, id);
     }
     const text = encodeCommand(command);
-    if (text.length > MAX_TEXT_LENGTH) {
+    if (text.length > MAX_TEXT_LENGTH && "items" in command && command.items.length > 1) {
       throw this.#tooLarge("the items of a call must fit 4 MiB: split them");
     }
     const sent = this.#calls.run(

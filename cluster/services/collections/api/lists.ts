@@ -1,9 +1,9 @@
 import type { ClusterClient } from "../../../client/client.ts";
 import type { Cluster } from "../../../cluster.ts";
 import { LIST_PREFIX } from "../../../store/core/keys.ts";
+import { encoderOf } from "../../../store/large_values.ts";
 import { assertNoExtra } from "../../../store/selectors.ts";
-import { jsonRule } from "../../../store/value_limits.ts";
-import { decodeValue, encodeStored, MAX_VALUE_LENGTH } from "../../../store/values.ts";
+import { decodeValue } from "../../../store/values.ts";
 import { ACTION } from "../calls.ts";
 import { linesOf } from "../core/commands.ts";
 import {
@@ -56,11 +56,11 @@ export function lists<T = unknown>(
   options?: CollectionOptions,
 ): Lists<T> {
   const handle = new Handle(host, LIST_PREFIX, name, options);
-  const sizeRule = () => jsonRule(`push to ${handle.subject}`, "an item", MAX_VALUE_LENGTH);
+  const encodeItem = encoderOf(`push to ${handle.subject}`, "an item");
   const encode = (item: T) =>
     item === undefined
       ? invalid("an item must not be undefined", item)
-      : encodeStored(item, MAX_VALUE_LENGTH, sizeRule);
+      : encodeItem(item, handle.context);
   const decode = (result: string) =>
     result === "" ? [] : linesOf(result).map((text) => decodeValue(text) as T);
   const methods: Lists<T> = {

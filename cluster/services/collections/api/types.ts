@@ -92,14 +92,14 @@ export interface ThroughOptions extends IdOptions {
 
 /** The lists of one name. An item is any value that a store takes. Frozen. */
 export interface Lists<T> extends Collections {
-  /** Appends up to 10,000 items of 4 MiB in all, and resolves to the length. */
+  /** Appends up to 10,000 items of 4 MiB in all, or one of 8 MiB, and resolves to the length. */
   push(key: string, items: readonly T[], options?: PushOptions): Promise<number>;
   /**
    * Removes up to `count` of the oldest items, and resolves to them. It stops at 1 MiB, but not before
    * the first item. They are lost if the caller is.
    */
   shift(key: string, count: number, options?: IdOptions): Promise<T[]>;
-  /** Resolves to items, oldest first. @throws {ClusterError} `tooLarge` if they exceed 4 MiB. */
+  /** Resolves to items, oldest first. @throws {ClusterError} `tooLarge` if several exceed 4 MiB. */
   range(key: string, options?: ListRangeOptions): Promise<T[]>;
   /**
    * Resolves to the oldest items that fit 4 MiB, and at least one, without removing them.

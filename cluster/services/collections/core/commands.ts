@@ -24,7 +24,7 @@ import { MAX_TTL_MS } from "../../../store/core/operation.ts";
 export const MAX_NAME_LENGTH = 1_024;
 /** Of one call. */
 export const MAX_CALL_ITEMS = 10_000;
-/** Of a command's text, and of the result of a `range` or `peek`. */
+/** Of a command's text, and of the result of a `range` or `peek`, unless it has only one item. */
 export const MAX_TEXT_LENGTH: number = 4 * 1024 * 1024;
 /** Of the result of a `shift` or `take`, unless it has only one item. */
 export const MAX_TAKEN_BYTES: number = 1024 * 1024;

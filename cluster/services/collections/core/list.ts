@@ -250,7 +250,8 @@ export function executeOnList(
       const items: string[] = [];
       for (let i = 0, length = count * ITEM_OVERHEAD; i < count; i++) {
         const item = list.at(reverse ? size - 1 - start - i : start + i);
-        if ((length += item?.length ?? 0) > MAX_TEXT_LENGTH) return FAILURES.tooLarge;
+        length += item?.length ?? 0;
+        if (length > MAX_TEXT_LENGTH && count > 1) return FAILURES.tooLarge;
         if (item !== null) items.push(item);
       }
       return items.join("\n");

@@ -277,6 +277,12 @@ export class Collections {
   }
 }
 
+/** The length of the longest item that a call pushes. */
+export function longestItemIn({ key, text }: Operation): number {
+  const command = commandOf(key, text);
+  return command?.type === "push" ? Math.max(0, ...command.items.map(({ length }) => length)) : 0;
+}
+
 function commandOf(key: string, text: string | null): Command | undefined {
   return parseCommand(text ?? "", isOfSet(key) ? "set" : "list");
 }

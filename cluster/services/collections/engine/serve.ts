@@ -21,7 +21,7 @@ import type { Operation } from "../../../store/core/operation.ts";
 import type { Procedure } from "../../../store/core/procedure.ts";
 import { FAILURES } from "../core/commands.ts";
 import type { ListIds } from "../core/list.ts";
-import { Collections } from "../core/partition.ts";
+import { Collections, longestItemIn } from "../core/partition.ts";
 import { Sweeps } from "./sweeps.ts";
 
 const SERVICE: ComponentKey<HostingService> = { name: "collections" };
@@ -88,6 +88,7 @@ class CollectionsLeader implements Hosted {
       query: (operation, now) => core.query(operation, now),
       dependencies: core,
       grows: (operation) => core.grows(operation),
+      valueLengthOf: longestItemIn,
       expectsRoom: ({ key }) => {
         // The call may be pipelined behind a deletion whose sweep has not begun.
         this.#reportSweep();

@@ -125,6 +125,8 @@ export class Executor<Caller> {
     if (stamp !== undefined && !this.#order.isNext(stamp)) {
       return this.#respond(caller, REFUSED.outOfOrder, 0);
     }
+    const tooLarge = this.#refuseValue(input.operation);
+    if (tooLarge !== undefined) return this.#respond(caller, tooLarge, 0);
     if (type === "call") return this.#call(input, now);
     if (type === "read" && (this.#tail.get(key).text?.length ?? 0) > MAX_LOGGED_READ_LENGTH) {
       return this.#reveal(key, current(this.#tail, key, now), caller);
@@ -158,6 +160,13 @@ export class Executor<Caller> {
     if (full !== undefined && grows(this.#tail, writes)) return full;
     return limits.refuseChange(bytesOfChange(outcome), request) ??
       this.#tail.append(writes, now.monotonicMs, request, result);
+  }
+
+  #refuseValue(operation: Operation): Refused | undefined {
+    const { limits } = this.#options;
+    const refusal = limits.refuseValue?.(operation.text?.length ?? 0);
+    if (refusal === undefined || operation.type !== "call") return refusal;
+    return limits.refuseValue!(this.procedureOf(operation.key)!.valueLengthOf?.(operation) ?? 0);
   }
 
   /** Serves a hit without a change, if nothing stands in its way. Otherwise it is an ordinary increment. */

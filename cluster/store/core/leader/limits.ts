@@ -14,6 +14,8 @@ export interface Limits {
   refuseChange(bytes: number, request: RequestId | undefined): Refused | undefined;
   /** Why the data of this key's namespace must not grow. */
   refuseGrowth(key: string): Refused | undefined;
+  /** Why a new value of this length is not accepted. */
+  refuseValue?(length: number): Refused | undefined;
   /** Whether a hit on this key may stay in memory for a while. */
   allowsPendingHit(key: string, request: RequestId): boolean;
   readonly usage: Usage;

@@ -1,0 +1,67 @@
+// @ts-nocheck: test code
+import { assert, assertEquals } from "@std/assert";
+import { describe, it } from "node:test";
+import { lists, sets } from "../services/collections/mod.ts";
+import { assertRefused, clusterOf, MIB, range } from "./_harness.ts";
+import { hasMemoryForLargeValues } from "./large_values.ts";
+import { processMemory } from "./memory/default_budget.ts";
+
+const PAGE = "é".repeat(2 * MIB);
+
+/** All members of a test share it. */
+function smallContainer() {
+  const memory = processMemory(), { containerLimitBytes } = memory;
+  memory.containerLimitBytes = 511 * MIB;
+  return { [Symbol.dispose]: () => memory.containerLimitBytes = containerLimitBytes };
+}
+
+describe("a value above 1 MiB", () => {
+  it("needs 512 MiB of memory, and half of that as heap", () => {
+    const fits = (container, heap) =>
+      hasMemoryForLargeValues({ containerLimitBytes: container * MIB, heapLimitBytes: heap * MIB });
+    assertEquals([fits(512, 256), fits(511, 4_096), fits(Infinity, 255)], [true, false, false]);
+  });
+
+  it("is refused below its protocol level, where getOrSet returns it without storing it", async () => {
+    const { members: [a] } = await clusterOf("a", { maxProtocol: 9 });
+    await assertRefused(a.store("s").set("k", PAGE), "tooLarge", "until all members are upgraded");
+    await assertRefused(lists(a, "l").push("k", [PAGE]), "tooLarge", "at most 1048576");
+    assert(await a.store("s").getOrSet("k", () => PAGE) === PAGE);
+    assertEquals(await a.store("s").get("k"), undefined);
+  });
+
+  it("is refused by a small caller, which reads, receives and restores it", async () => {
+    const { members: [a], join } = await clusterOf("a");
+    await a.store("s").set("k", PAGE);
+    await lists(a, "l").push("k", [PAGE]);
+    using _ = smallContainer();
+    await assertRefused(a.store("s").set("k", PAGE), "tooLarge", "this process has less than 512");
+    const b = await join("b");
+    await a.close();
+    const backup = await new Response(b.backup()).bytes();
+    const { members: [restored] } = await clusterOf("c");
+    await restored.restore(new Response(backup).body);
+    for (const one of [b, restored]) {
+      assert(await one.store("s").get("k") === PAGE);
+      assert((await lists(one, "l").shift("k", 1))[0] === PAGE);
+    }
+  });
+
+  it("is refused by a small leader, which serves the calls behind it", async () => {
+    const { members } = await clusterOf("ab", { partitions: 1 });
+    const caller = members.find((one) => !one.isLeader("")), store = caller.store("s");
+    const list = lists(caller, "l");
+    // The caller has encoded these before the process becomes small.
+    const refused = [store.set("k", PAGE), list.push("k", [1, PAGE])];
+    using _ = smallContainer();
+    const served = Promise.all([
+      store.add("k", 1),
+      list.push("k", Array(3).fill("x".repeat(MIB - 2))),
+      sets(caller, "l").add("k", range(2_000).map((i) => String(i).padEnd(1_000))),
+    ]);
+    await Promise.all(
+      refused.map((call) => assertRefused(call, "tooLarge", "its leader has less")),
+    );
+    assertEquals(await served, [true, 3, 2_000]);
+  });
+});
