@@ -137,12 +137,13 @@ const objectLimits: Trial = async (site, script) => {
 
 /** Tries the limits of 1 MiB. */
 export function mediumSizes(site: Site): Promise<void> {
-  const kinds = KINDS.filter((kind) => kind !== "bullmq");
+  const kinds = KINDS.filter((kind) => VALUE_LIMITS[kind][0] === MIB);
   return runTrials(site, ...kinds.map(valueLimit), taskOutcomes);
 }
 
 /** Each of these takes seconds. */
 export const LARGEST_SIZES: Readonly<Record<string, (site: Site) => Promise<void>>> = {
+  largestValue: (site) => runTrials(site, valueLimit("store")),
   largestJob: (site) => runTrials(site, valueLimit("bullmq")),
   largestOutcomes: (site) => runTrials(site, jobOutcomes),
   largestObject: (site) => runTrials(site, objectLimits),
