@@ -161,7 +161,12 @@ describe("File stores", () => {
       const missing = `'${name}' must be a string: current value is undefined`;
       assertThrows(log({ ...known, [name]: undefined }), TypeError, missing);
     }
-    const snapshots = () => new FileSnapshotStore({ dir: "d" } as never);
-    assertThrows(snapshots, TypeError, "'directory' must be a string: current value is undefined");
+    const snapshots = (options) => () => new FileSnapshotStore(options);
+    assertThrows(snapshots({ dir: "d" }), TypeError, "Did you mean 'directory'?");
+    assertThrows(
+      snapshots({}),
+      TypeError,
+      "'directory' must be a string: current value is undefined",
+    );
   });
 });
