@@ -25,10 +25,14 @@ const RUNTIMES = ["deno", "bun", "node"];
 const SLICE_MS = 400;
 const TURNS = 2;
 /** Each kind of work, with its number of callers. */
-const WORK = [["get", 50], ["get", 1], ["large", 4], ["distinct", 4], ["set", 50], [
-  "route",
-  60,
-]] as const;
+const WORK = [
+  ["get", 50],
+  ["get", 1],
+  ["large", 4],
+  ["distinct", 4],
+  ["set", 50],
+  ["route", 60],
+] as const;
 
 help(import.meta.url);
 if (!Deno.args.every((name) => RUNTIMES.includes(name))) {

@@ -18,6 +18,7 @@ const PROGRAMS = [
   "bench/data/load.ts",
   "bench/data/writer.ts",
   "bench/requests/copy.ts",
+  "bench/values/calls.ts",
   "tests/support/app/copy.ts",
   "tests/support/garbage.ts",
   "tests/support/load.ts",

@@ -336,15 +336,15 @@ ${evenAddLines.join("\n")}
 ## Size
 
 - Token table of 1,000 × 512 tokens: ${
-    (tableBytes / 512_000).toFixed(2)
-  } bytes a token (target ≤ 12), index included${
-    goBytes === undefined ? "" : `; Go keeps ${(goBytes / 512_000).toFixed(1)} (whole sharder)`
-  }.
+  (tableBytes / 512_000).toFixed(2)
+} bytes a token (target ≤ 12), index included${
+  goBytes === undefined ? "" : `; Go keeps ${(goBytes / 512_000).toFixed(1)} (whole sharder)`
+}.
 - Remembered owner lists come on top: a slot of 16 bytes and about 72 bytes for each list of three on V8, at most min(tokens, 65,536) of them: 5.8 MB
   at the most for each sharder or projection that is asked; nothing before the first lookup.
 - \`shard/mod.ts\` bundled, minified and gzipped by Bun: ${
-    gzipped.toLocaleString("en")
-  } bytes (target ≤ 13,650).
+  gzipped.toLocaleString("en")
+} bytes (target ≤ 13,650).
 `,
 );
 console.log(`${met} targets met, ${missed} missed`);

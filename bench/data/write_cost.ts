@@ -7,6 +7,7 @@ import { forInstalled } from "../commands.ts";
 import { alternate, startedTogether } from "../slices.ts";
 import type { functions as bursts } from "./burst_members.ts";
 import type { Rows } from "./harness.ts";
+import type { Done } from "./load.ts";
 import type { functions as writer } from "./writer.ts";
 import { startMembers } from "./writes.ts";
 
@@ -17,6 +18,7 @@ export interface Subject {
 }
 
 type Writer = Remote<typeof writer & { usage(): Usage }>;
+type Cost = { readonly cpuMs: number; readonly calls: number };
 
 /** The numbers of processes that write, and of callers in each. */
 const LOADS = [[3, 200], [3, 8], [1, 1]] as const;
@@ -41,34 +43,55 @@ export async function costByCallers(
   ms: number,
 ): Promise<Rows> {
   await using cleanup = new AsyncDisposableStack();
-  const sides = await startedTogether(Object.fromEntries(
-    Object.entries(subjects).map((
-      [name, subject],
-    ) => [name, startMembers(subject, cleanup, subject.project, false) as Promise<Writer[]>]),
-  ));
+  const sides = await startSubjects(subjects, cleanup);
   const run = (ms: number, processes: number, callers: number) =>
-    alternate(sides, 2 * Math.ceil(ms / SLICE_MS / 2), (side) => slice(side, processes, callers));
+    alternate(
+      sides,
+      2 * Math.ceil(ms / SLICE_MS / 2),
+      (side) =>
+        costOf(
+          side,
+          () => side.slice(0, processes).map((one) => one.call("write", callers, SLICE_MS)),
+        ),
+    );
   for (const [processes, callers] of LOADS) await run(WARM_MS, processes, callers);
   const rows: Rows = {};
   for (const [processes, callers] of LOADS) {
-    const means = Object.entries(await run(ms, processes, callers));
-    rows[`callers: ${processes * callers}`] = Object.fromEntries(
-      means.map(([name, { cpuMs, writes }]) => [name, 1_000 * cpuMs / writes]),
-    );
+    rows[`callers: ${processes * callers}`] = microsecondsOf(await run(ms, processes, callers));
   }
   return rows;
 }
 
-async function slice(side: readonly Writer[], processes: number, callers: number) {
+/** Starts a cluster of three processes for each subject. */
+export function startSubjects(
+  subjects: Readonly<Record<string, Subject>>,
+  cleanup: AsyncDisposableStack,
+): Promise<Record<string, Writer[]>> {
+  return startedTogether(Object.fromEntries(
+    Object.entries(subjects).map((
+      [name, subject],
+    ) => [name, startMembers(subject, cleanup, subject.project, false) as Promise<Writer[]>]),
+  ));
+}
+
+/** The processor time of all processes of a side during some runs, and the calls of those. */
+export async function costOf(
+  side: readonly Writer[],
+  run: () => readonly Promise<Done>[],
+): Promise<Cost> {
   const cpuMs = async () =>
     (await Promise.all(side.map((one) => one.call("usage"))))
       .reduce((sum, { cpuMs }) => sum + cpuMs, 0);
   const beforeMs = await cpuMs();
-  const done = await Promise.all(
-    side.slice(0, processes).map((one) => one.call("write", callers, SLICE_MS)),
+  const calls = (await Promise.all(run())).reduce((sum, { count }) => sum + count, 0);
+  return { cpuMs: await cpuMs() - beforeMs, calls };
+}
+
+/** Each side's microseconds for a call. */
+export function microsecondsOf(costs: Readonly<Record<string, Cost>>): Rows[string] {
+  return Object.fromEntries(
+    Object.entries(costs).map(([name, { cpuMs, calls }]) => [name, 1_000 * cpuMs / calls]),
   );
-  const writes = done.reduce((sum, { count }) => sum + count, 0);
-  return { cpuMs: await cpuMs() - beforeMs, writes };
 }
 
 /**

@@ -7,6 +7,7 @@ import { type Done, flatOut, VALUE } from "./load.ts";
 const SECRET = "the secret that the members of this benchmark share";
 
 let cluster: Cluster;
+let run: (ms: number) => Promise<Done>;
 
 export const functions = {
   /** Resolves once this member leads its share, and every partition has all its replicas. */
@@ -18,11 +19,10 @@ export const functions = {
       () =>
         cluster.partitions.every(({ replicas, adding }) =>
           replicas.length === seeds.length && adding === undefined
-        ) && cluster.members.every((member) =>
-          cluster.partitions.filter(({ leader }) =>
-            leader === member
-          ).length >=
-            Math.floor(partitions / seeds.length)
+        ) &&
+        cluster.members.every((member) =>
+          cluster.partitions.filter(({ leader }) => leader === member).length >=
+          Math.floor(partitions / seeds.length)
         ),
     );
   },
@@ -30,6 +30,14 @@ export const functions = {
     const store = cluster.store("load");
     return flatOut(callers, ms, (key) => store.set(key, VALUE));
   },
+  /** Prepares a row of `bench:values`. Its libraries would distort the other benchmarks, so they load late. */
+  async open(name: string): Promise<void> {
+    const { callers, open } = (await import("../values/calls.ts")).ROWS[name]!;
+    const call = await open(cluster, SECRET);
+    let number = 0;
+    run = (ms) => flatOut(callers, ms, () => call(number++));
+  },
+  run: (ms: number): Promise<Done> => run(ms),
 };
 
 serveCalls(functions);

@@ -27,10 +27,9 @@ describe("showTime()", () => {
 
 describe("showRatio()", () => {
   it("has one digit, and none without a measurement", () => {
-    assertEquals([showRatio(100, 30), showRatio(undefined, 1), showRatio(1, undefined)], [
-      "3.3×",
-      "–",
-      "–",
-    ]);
+    assertEquals(
+      [showRatio(100, 30), showRatio(undefined, 1), showRatio(1, undefined)],
+      ["3.3×", "–", "–"],
+    );
   });
 });

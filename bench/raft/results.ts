@@ -167,24 +167,24 @@ ${versions.join("\n")}
 - Three processes on loopback, the load generator in the leader's, closed loop, no core pinned; a new cluster with empty folders for every
   measurement, the contenders in turn (A B A B …). ${run.scale}
 - The disk: three writers at once make ${
-    run.fsyncsPerSecond.toLocaleString("en", { maximumFractionDigits: 0 })
-  } \`fdatasync\`s a second each, ${
-    (1_000 / run.fsyncsPerSecond).toFixed(2)
-  } ms for one. With one caller a command takes that and what it
+  run.fsyncsPerSecond.toLocaleString("en", { maximumFractionDigits: 0 })
+} \`fdatasync\`s a second each, ${
+  (1_000 / run.fsyncsPerSecond).toFixed(2)
+} ms for one. With one caller a command takes that and what it
   takes in memory, at least.
 - A measurement counts only if all nodes end with equal hashes over the commands they applied, and applied what was acknowledged, no
   more and no less.
 - ${
-    ours.length === 0
-      ? `Only ${RIVAL} was measured; ${open} targets wait for ours.`
-      : `${targets} targets, ${open} open; the last column judges ${
-        ours[0]
-      }. Missed against ${RIVAL}, by ${
-        [...missed].map(([name, rows]) => `${name}: ${rows.join(" and ") || "none"}`).join("; by ")
-      }.`
-  }
+  ours.length === 0
+    ? `Only ${RIVAL} was measured; ${open} targets wait for ours.`
+    : `${targets} targets, ${open} open; the last column judges ${
+      ours[0]
+    }. Missed against ${RIVAL}, by ${
+      [...missed].map(([name, rows]) => `${name}: ${rows.join(" and ") || "none"}`).join("; by ")
+    }.`
+}
 
 ${sections.join("\n")}${
-    problems.length === 0 ? "" : `\n## Invalid measurements\n\n${problems.join("\n")}\n`
-  }`;
+  problems.length === 0 ? "" : `\n## Invalid measurements\n\n${problems.join("\n")}\n`
+}`;
 }

@@ -35,9 +35,8 @@ export const functions = {
     const cluster = await Cluster.join(options);
     store = cluster.store<never>("bench") as typeof store;
     isSettled = () =>
-      cluster.health.status === "healthy" && cluster.partitions.every(({ replicas }) =>
-        replicas.length === 3
-      ) &&
+      cluster.health.status === "healthy" &&
+      cluster.partitions.every(({ replicas }) => replicas.length === 3) &&
       cluster.partitions.filter(({ leader }) => leader?.self).length >=
         Math.floor(cluster.partitions.length / 3);
   },
