@@ -143,6 +143,7 @@ import "../cluster/services/collections/core/partition_test.ts";
 import "../cluster/services/collections/core/tails_test.ts";
 import "../cluster/services/collections/core/through_test.ts";
 import "../cluster/services/collections/core/uncommitted_test.ts";
+import "../cluster/services/collections/engine/sweeps_test.ts";
 import "../cluster/services/jobs/api/acquire_test.ts";
 import "../cluster/services/jobs/api/concurrency_test.ts";
 import "../cluster/services/jobs/api/coordinator_test.ts";

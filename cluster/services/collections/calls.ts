@@ -62,7 +62,7 @@ export class CollectionCalls {
     const argument = adds ? NEEDS_BUDGET : type === "removeRange" ? HAS_PAGES : 0;
     return requests.run(
       partition,
-      operation(isRead ? "query" : "call", key, text, argument),
+      operation(isRead ? "query" : "call", key, text, argument, adds ? 1 : 0),
       {
         signal,
         stats,

@@ -261,6 +261,9 @@ export class StoreCaller implements AttemptOwner {
     if (writes(operation)) call.openWrites++;
     this.#stamps.stamp(call, this.#state);
     operation.request = call.request;
+    if (operation.type === "call" && operation.ttlMs > 0) {
+      operation.ttlMs = 1 + this.#context.clock.now() - call.startedMs;
+    }
     if (policy !== undefined && !isRead(operation.type)) operation.policyVersion = policy.version;
     operation.isFirstAttempt = call.attempts === 0 && call.request !== undefined;
     this.#data.route(call.partition, operation, new Attempt(this, call));
@@ -338,10 +341,11 @@ export class StoreCaller implements AttemptOwner {
   /** Ends the turn of an update that will not write. If this is lost, the reservation expires. */
   #unreserve({ partition, request, operation: { key } }: Call): void {
     if (this.#isClosed) return;
-    this.#data.route(partition, { ...operation("unreserve", key), request }, {
-      resolve() {},
-      reject() {},
-    });
+    this.#data.route(
+      partition,
+      { ...operation("unreserve", key), request },
+      { resolve() {}, reject() {} },
+    );
   }
 
   #fail(call: Call, error: unknown): void {

@@ -88,8 +88,8 @@ export class Operation {
   readonly key: string;
   readonly text: string | null;
   readonly argument: number;
-  /** 0: no expiry. */
-  readonly ttlMs: number;
+  /** 0: no expiry. A `call` that may wait for room has its age here, which the client sets before each attempt. */
+  ttlMs: number;
   /** Whether to acknowledge before the followers have the change. */
   readonly leaderOnly: boolean;
   /** The client sets it before the first attempt of a write. */

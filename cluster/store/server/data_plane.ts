@@ -227,7 +227,7 @@ export class DataPlane implements LeadersHost, RouterHost {
 
   /** Sends an operation to the partition's current leader, once. The callback may be called at once. */
   route(partition: number, body: Operation, callback: Callback<Result>): void {
-    if (body.ttlMs > 0) this.#hasSentTtl = true;
+    if (body.ttlMs > 0 && body.type !== "call") this.#hasSentTtl = true;
     this.#router.route(partition, body, callback);
   }
 

@@ -59,10 +59,10 @@ describe("lists and sets below minReplicas", () => {
 
       change(survivor, "busy");
       await world.advance(1_000);
-      assertEquals([await read(voter, "idle"), await read(voter, "absent")], [
-        WRITTEN,
-        [0, 0, 0, 0],
-      ]);
+      assertEquals(
+        [await read(voter, "idle"), await read(voter, "absent")],
+        [WRITTEN, [0, 0, 0, 0]],
+      );
       assertEquals(await read(voter, "busy"), Array(4).fill("tooFewReplicas"));
       await join(name);
       await world.advance(10_000);
@@ -209,6 +209,30 @@ describe("a push that has reached a limit", () => {
       assertEquals(await log.push(other, batch), 500);
     });
   }
+
+  /** Leaves a list that is several times its limit. */
+  async function overfullList() {
+    const { world, members: [a, b] } = await clusterOf("abc");
+    for (const _ of range(2)) await lists(a, "log").push("today", range(10_000));
+    const log = lists(a, "log", { maxBytes: 100_000 });
+    await log.push("today", [0]).catch(() => {});
+    await world.advance(1_000);
+    return { world, log, consumer: lists(b, "log") };
+  }
+
+  it("fails with full soon, although a consumer starts one sweep after another", async () => {
+    const { world, log, consumer } = await overfullList();
+    await consumer.drop("today", 300);
+    const reasons = [];
+    for (const key of ["today", "today", "today", "other"]) {
+      log.push(key, [0]).catch(({ reason }) => reasons.push(reason));
+    }
+    for (const _ of range(12)) {
+      await world.advance(250);
+      await consumer.drop("today", 300);
+    }
+    assertEquals(reasons, Array(4).fill("full"));
+  });
 
   it("waits for a deletion that it is pipelined behind", async () => {
     const { log } = await fullList("maxBytes");

@@ -70,11 +70,13 @@ class CollectionsLeader implements Hosted {
   readonly #littered = new Set<string>();
   /** The sweep waits for the end of the load, which must not miss an item. */
   #isSweeping = true;
+  #sweepStartMs: number;
 
   constructor(context: StoreContext, led: LedPartition, sweeps: Sweeps) {
     this.#context = context;
     this.#led = led;
     this.#sweeps = sweeps;
+    this.#sweepStartMs = context.clock.now();
     const core = this.core = new Collections(
       led.leader.core.tail,
       listIdsOf(context),
@@ -89,10 +91,11 @@ class CollectionsLeader implements Hosted {
       dependencies: core,
       grows: (operation) => core.grows(operation),
       valueLengthOf: longestItemIn,
-      expectsRoom: ({ key }) => {
+      expectsRoom: ({ key, ttlMs: ageMs }) => {
         // The call may be pipelined behind a deletion whose sweep has not begun.
         this.#reportSweep();
-        return sweeps.mayRelieve(namespaceOf(key));
+        // The release before sends no age, so nothing would end its wait.
+        return ageMs > 0 && sweeps.mayRelieve(namespaceOf(key), ageMs);
       },
       isEmptying: () => this.#isSweeping && !core.hasBodies,
       budgetKeyOf: ({ key }) => key,
@@ -115,13 +118,14 @@ class CollectionsLeader implements Hosted {
   #sweepSoon(): void {
     if (this.#isSweeping) return;
     this.#isSweeping = true;
+    this.#sweepStartMs = this.#context.clock.now();
     this.#context.defer(() => void this.#sweep().catch(this.#context.fail));
   }
 
   /** Calls that add items may have deleted all garbage, and then no room is to be expected. */
   #reportSweep(): void {
     if (this.#context.data.budget.pressures.size === 0) return;
-    if (this.core.nextGarbage().length > 0) this.#sweeps.report(this.#littered);
+    if (this.core.nextGarbage().length > 0) this.#sweeps.report(this.#littered, this.#sweepStartMs);
   }
 
   /** Each slice waits for the commit of the last, so that followers get the deletions in slices too. */
@@ -138,7 +142,7 @@ class CollectionsLeader implements Hosted {
       if (!isSettled) await pause(clock, local.timing.checkMs);
       else if (keys.length === 0) break;
       else {
-        this.#sweeps.report(this.#littered);
+        this.#sweeps.report(this.#littered, this.#sweepStartMs);
         leader.step({ type: "discard", keys });
       }
     }
