@@ -62,10 +62,10 @@ describe("the operator's commands", needs("net", "read", "write", "run", "env", 
       run(1, cluster, ["get", "s", "none"]),
     ]);
     assertMatch(map.out, /^Map\(1\) \{ .private\\x1b\[2J\\nline. => 1n \}\n$/i);
-    assertEquals([JSON.parse(large.out).value.length, JSON.parse(open.out).stores[0].entries], [
-      1_000_000,
-      2,
-    ]);
+    assertEquals(
+      [JSON.parse(large.out).value.length, JSON.parse(open.out).stores[0].entries],
+      [1_000_000, 2],
+    );
   });
 
   it("list policies, and drop one that is not in use", SLOW, async () => {
@@ -142,11 +142,10 @@ describe("the operator's commands", needs("net", "read", "write", "run", "env", 
     ]);
     assertEquals(cleared.out, 'Cleared the lists "x".\n');
     assertStringIncludes(missing.err, 'there are no sets "y"');
-    assertEquals([await list.size("small"), await list.size("large"), await set.size("k")], [
-      0,
-      0,
-      1,
-    ]);
+    assertEquals(
+      [await list.size("small"), await list.size("large"), await set.size("k")],
+      [0, 0, 1],
+    );
     await run(0, cluster, ["clear", "sets", "x", "--yes"]);
     assertEquals([await set.size("k"), await cluster.store("x").get("k")], [0, 1]);
     // A policy is in use until the items of the large list have been swept.
@@ -180,6 +179,22 @@ describe("the operator's commands", needs("net", "read", "write", "run", "env", 
     assertEquals(rows.map((line) => JSON.parse(line)), await online.range("all"));
     assertEquals(first, [`1 ${ESCAPED}`, "2 0"]);
     assertStringIncludes(absent.err, 'the sets "online" have no key "none"');
+  });
+
+  it("find lists whose name the inventory leaves out", SLOW, async () => {
+    await using cluster = await join({ secret: "s" });
+    await lists(cluster, "tenant").push("k", [1]);
+    await Promise.all(
+      Array.from({ length: 1_001 }, (_, i) => lists(cluster, `tenant ${i}`).push("k", [1, 2, 3])),
+    );
+    const [got, keys] = await Promise.all([
+      run(0, cluster, ["get", "tenant", "k"]),
+      run(0, cluster, ["keys", "tenant"]),
+      run(1, cluster, ["get", "tenant", "none"]),
+    ]);
+    assertEquals([got.out, keys.out], ["1\n", "k\n"]);
+    await run(0, cluster, ["clear", "lists", "tenant", "--yes"]);
+    assertEquals(await lists(cluster, "tenant").size("k"), 0);
   });
 
   it("clear one key or a prefix of a store, lists or sets", SLOW, async () => {
@@ -243,11 +258,10 @@ describe("the operator's commands", needs("net", "read", "write", "run", "env", 
     assertStringIncludes(failed.out, ESCAPED);
     const { data, error, attempts } = JSON.parse(first.out);
     assertEquals([data, error, attempts], [{ to: "private".repeat(20) }, `Error: ${ODD}`, 1]);
-    assertEquals([failed.err, first.err.includes("More than"), completed.out], [
-      "",
-      true,
-      "<i>mail\n",
-    ]);
+    assertEquals(
+      [failed.err, first.err.includes("More than"), completed.out],
+      ["", true, "<i>mail\n"],
+    );
     const response = await cluster.api({ details: true }).request("/", {
       headers: { accept: "text/html" },
     });
@@ -313,10 +327,10 @@ describe("the operator's commands", needs("net", "read", "write", "run", "env", 
     assertEquals(JSON.parse(selected.out).bullmqQueues.map(({ name }) => name), ["bull:mail"]);
     assertMatch(stores.out, /TASKS +BULLMQ\n/);
     for (const { err } of refused) assertStringIncludes(err, "is BullMQ's");
-    assertEquals([await ours.isPaused(), await queue(cluster, "bull:mail").isPaused()], [
-      true,
-      false,
-    ]);
+    assertEquals(
+      [await ours.isPaused(), await queue(cluster, "bull:mail").isPaused()],
+      [true, false],
+    );
   });
 
   it("list delayed tasks, and clear data only when confirmed", SLOW, async () => {
@@ -345,10 +359,10 @@ describe("the operator's commands", needs("net", "read", "write", "run", "env", 
     await Promise.all([["store", "old"], ["queue", "old"], ["bullmq", "bull:old"]]
       .map((words) => run(0, cluster, ["clear", ...words, "--yes"])));
     const { inventory } = await (await cluster.api().request("/status")).json();
-    assertEquals(inventory.stores.map(({ name, entries }) => [name, entries]), [["older", 1], [
-      "old",
-      0,
-    ]]);
+    assertEquals(inventory.stores.map(({ name, entries }) => [name, entries]), [
+      ["older", 1],
+      ["old", 0],
+    ]);
     assertEquals([inventory.memory[0].taskBytes, inventory.memory[0].bullmqBytes], [0, 0]);
   });
 

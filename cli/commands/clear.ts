@@ -15,6 +15,7 @@ import type { Invocation } from "../invocation.ts";
 import { Operator } from "../member_connection.ts";
 import { note, print, printable, printJson } from "../terminal.ts";
 import { inventoryOf, noteMissing } from "./inventory.ts";
+import { hasUnlistedKeys } from "./keyed_types.ts";
 
 /** `clear store|lists|sets|queue|bullmq|kind NAME`. */
 export async function clear(invocation: Invocation): Promise<Outcome> {
@@ -32,7 +33,11 @@ export async function clear(invocation: Invocation): Promise<Outcome> {
   const isPlural = target === "lists" || target === "sets";
   const inventory = await inventoryOf(invocation, name);
   noteMissing(inventory.missing);
-  const contents = contentsOf(inventory, target, name);
+  const keyed = KEYED_TYPES.find((type) => type === target);
+  const contents = contentsOf(inventory, target, name) ??
+    (keyed && await hasUnlistedKeys(invocation, inventory, keyed, name, selection ?? { prefix: "" })
+      ? "data of unknown size"
+      : undefined);
   if (contents === undefined) {
     throw new Failure(
       "failed",

@@ -14,14 +14,14 @@ import { decodeValue } from "../../cluster/store/values.ts";
 import { Failure, type Outcome } from "../failure.ts";
 import type { Invocation } from "../invocation.ts";
 import { Operator } from "../member_connection.ts";
-import { KEYED_TYPES, type KeyedType } from "../requests.ts";
 import { flushed, note, print, printable, printJson, table } from "../terminal.ts";
-import { detailedInventory, noteMissing } from "./inventory.ts";
+import { noteMissing } from "./inventory.ts";
+import { keysRequest, typeOfName } from "./keyed_types.ts";
 
 /** `get STORE KEY`. */
 export async function get(invocation: Invocation): Promise<Outcome> {
   const [, store = "", key = ""] = invocation.words;
-  const type = await typeOfName(invocation, store);
+  const type = await typeOfName(invocation, store, { key });
   if (type !== "store") return await printItems(invocation, { target: type, name: store, key });
   const operator = await Operator.of(invocation);
   const entry = await operator.result<EncodedEntry | undefined>({ type: "get", store, key });
@@ -91,35 +91,15 @@ function limitOf(invocation: Invocation): number {
 export async function keys(invocation: Invocation): Promise<Outcome> {
   const prefix = invocation.text("prefix") ?? "", name = invocation.argument;
   let left = limitOf(invocation);
-  const target = await typeOfName(invocation, name);
+  const target = await typeOfName(invocation, name, { prefix });
   const operator = await Operator.of(invocation, Infinity);
   const lineOf = (key: string) => printable(invocation.has("json") ? JSON.stringify({ key }) : key);
-  const request = target === "store"
-    ? { type: "keys", store: name, prefix } as const
-    : { type: "collectionKeys", target, name, prefix } as const;
-  for await (const page of operator.results<string[]>(request)) {
+  for await (const page of operator.results<string[]>(keysRequest(target, name, prefix))) {
     print(page.slice(0, left).map(lineOf));
     if ((left -= page.length) <= 0) break;
     await flushed();
   }
   return "done";
-}
-
-/** What `--type` says, or else the only type that has data under a name. A name without data is a store's. */
-async function typeOfName(invocation: Invocation, name: string): Promise<KeyedType> {
-  const word = invocation.text("type"), given = KEYED_TYPES.find((type) => type === word);
-  if (given !== undefined) return given;
-  if (word !== undefined) {
-    throw new Failure("usage", `--type must be store, lists or sets, not ${shown(word)}`);
-  }
-  const inventory = await detailedInventory(invocation, name);
-  const found = KEYED_TYPES.filter((type) =>
-    inventory[type === "store" ? "stores" : type]?.some((row) => row.name === name && row.bytes > 0)
-  );
-  if (found.length === 0) noteMissing(inventory.missing);
-  if (found.length <= 1) return found[0] ?? "store";
-  const options = found.map((type) => `--type ${type}`).join(" or ");
-  throw new Failure("usage", `several types of data have the name ${shown(name)}: add ${options}`);
 }
 
 /** `objects KIND`: those that are live or have stored data. */
@@ -135,11 +115,13 @@ export async function objects(invocation: Invocation): Promise<Outcome> {
   if (invocation.has("json")) printJson({ kind, ...listing });
   else if (rows.length > 0) {
     print(table(["KEY", "MEMBER", "STATE", "EVENTS", "SOCKETS", "ENTRIES"], rows));
-  } else {print([
+  } else {
+    print([
       printable(
         `No such objects of the kind ${kind} are live or stored. The command stores lists the kinds.`,
       ),
-    ]);}
+    ]);
+  }
   if (listing.isTruncated) note([`These are the first ${limit}: select others with --prefix.`]);
   return noteMissing(listing.missing);
 }
