@@ -11,7 +11,10 @@ import { assertAvailable, COLLECTION_CALLS } from "./calls.ts";
 import { type Command, encodeCommand, FAILURES, linesOf, type Row } from "./core/commands.ts";
 import { headerKeyOf } from "./core/records.ts";
 
-const PAGE_ITEMS = 1_000;
+/** So many of the longest items fit a result. */
+const PAGE_ROWS = 1_000;
+
+type Run = (command: Command) => Promise<string>;
 
 /** The collections of one name. */
 interface Named {
@@ -52,25 +55,39 @@ export async function* readCollection(
   request: ReadCollection,
   context: CommandContext,
 ): AsyncGenerator<ItemsPage> {
-  const run = (command: Command) => runCommand(request, request.key, command, context);
-  // A leader of the release before knows no such query.
-  const expiresAtMs = Number(await run({ type: "expiresAt" })) || Infinity;
-  const isList = request.target === "lists";
-  for (let start = 0, limit = PAGE_ITEMS, after: Row | undefined;;) {
-    const result = await run(
-      isList ? { type: "slice", start, limit } : { type: "range", after, limit },
+  const run = async (command: Command) => {
+    const result = await runCommand(request, request.key, command, context);
+    if (result[0] !== "!") return result;
+    throw new Error(
+      result === FAILURES.malformed
+        ? "The leader of the key runs an older release: upgrade it"
+        : "The leader of the key cannot read it: see its log",
     );
-    if (result === FAILURES.tooLarge && limit > 1) {
-      limit >>= 1;
-      continue;
-    }
-    if (result[0] === "!") throw new Error("The leader of the key cannot read it: see its log");
-    const rows: readonly Row[] = isList || result === "" ? [] : JSON.parse(result);
-    const items = isList && result !== "" ? linesOf(result) : rows;
-    if (items.length === 0) return;
-    yield { items, expiresAtMs: expiresAtMs < Infinity ? expiresAtMs : undefined };
-    [start, after] = [start + limit, rows.at(-1)];
+  };
+  const atMs = Number(await run({ type: "expiresAt" })) || Infinity;
+  for await (const items of request.target === "lists" ? pagesOfList(run) : pagesOfSet(run)) {
+    if (items.length > 0) yield { items, expiresAtMs: atMs < Infinity ? atMs : undefined };
   }
+}
+
+/** An offset would skip items while a consumer drains the list. */
+async function* pagesOfList(run: Run): AsyncGenerator<readonly string[]> {
+  let cursor = "";
+  do {
+    const lines = linesOf(await run({ type: "page", cursor }));
+    cursor = lines[0] ?? "";
+    yield lines.slice(1);
+  } while (cursor !== "");
+}
+
+async function* pagesOfSet(run: Run): AsyncGenerator<readonly Row[]> {
+  let after: Row | undefined;
+  do {
+    const result = await run({ type: "range", after, limit: PAGE_ROWS });
+    const rows: readonly Row[] = JSON.parse(result || "[]");
+    after = rows.at(-1);
+    yield rows;
+  } while (after !== undefined);
 }
 
 /** Only the headers are deleted, so that no collection is ever seen in part. Leaders sweep the items. */

@@ -78,6 +78,8 @@ export type ListCommand =
   /** Its result is a `through`, and then the items, one a line. */
   | { readonly type: "peek"; readonly limit: number }
   | { readonly type: "dropThrough"; readonly through: string }
+  /** Its result is the next `cursor`, which is empty at the end, and then items, one a line. */
+  | { readonly type: "page"; readonly cursor: string }
   /** Gives an id to a list that was stored without one. */
   | { readonly type: "identify" }
   | ({ readonly type: "slice"; readonly start: number } & Paged);
@@ -111,6 +113,7 @@ const SHAPES = /* @__PURE__ */ (() => {
       drop: record({ count }),
       peek: record({ limit: count }),
       dropThrough: record({ through: name }),
+      page: record({ cursor: name }),
       identify: bare,
       slice: record({ start: count, ...paged }),
     }),
@@ -128,7 +131,7 @@ const SHAPES = /* @__PURE__ */ (() => {
 /** Whether a command changes nothing. */
 export function isQuery(type: Command["type"]): boolean {
   return type === "size" || type === "slice" || type === "score" || type === "range" ||
-    type === "peek" || type === "count" || type === "expiresAt";
+    type === "peek" || type === "page" || type === "count" || type === "expiresAt";
 }
 
 /** Whether a command works only at a protocol level whose lists have ids. */

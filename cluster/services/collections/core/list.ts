@@ -25,6 +25,8 @@ const MAX_DELETED_ITEMS = 256;
 const SEPARATOR = ",\n";
 /** No item begins with a line break. */
 const ID_START = '\n"';
+/** A `page` ends with the item that reaches this length. */
+const PAGE_LENGTH = 256 * 1024;
 /** How much of an item goes into a `through`. */
 const FINGERPRINT_LENGTH = 1_024;
 
@@ -213,6 +215,8 @@ export function executeOnList(
     case "peek":
       if (size === 0) return "";
       return list.id === undefined ? FAILURES.noId : peek(list, command.limit, cluster!);
+    case "page":
+      return page(list, command.cursor);
     case "dropThrough": {
       const index = parseInt(command.through, 10) - list.firstNumber;
       const isMatch = list.id !== undefined && index >= 0 && index < size &&
@@ -270,6 +274,29 @@ function peek(list: List, limit: number, cluster: string): string {
     if (item !== null) lines.push(item);
   }
   lines[0] = throughOf(list, count - 1, cluster);
+  return lines.join("\n");
+}
+
+/**
+ * Continues a read of the items that a list had at the first page, even if older ones have been removed
+ * since. A cursor has the numbers of the next item and of the end, and those of one body only.
+ */
+function page(list: List, cursor: string): string {
+  const { firstNumber, size } = list;
+  // A small list fits one page.
+  const body = list instanceof ListBody ? list.number : undefined;
+  const [from, until, ofBody, id] = cursor === ""
+    ? [firstNumber, firstNumber + size, body, list.id]
+    : cursor.split(" ").map((word, i) => i < 3 ? Number(word) : word || undefined);
+  if (ofBody !== body || (id ?? list.id) !== list.id) return "";
+  const lines = [""], end = Math.min(Number(until), firstNumber + size);
+  let next = Math.max(Number(from), firstNumber);
+  for (let length = 0; next < end && length < PAGE_LENGTH; next++) {
+    const item = list.at(next - firstNumber);
+    length += ITEM_OVERHEAD + (item?.length ?? 0);
+    if (item !== null) lines.push(item);
+  }
+  if (next < end) lines[0] = [next, end, body, list.id].join(" ");
   return lines.join("\n");
 }
 

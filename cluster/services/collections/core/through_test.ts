@@ -145,3 +145,46 @@ describe("a peek", () => {
     });
   }
 });
+
+describe("the pages of a list", () => {
+  const items = Array.from({ length: 1_000 }, (_, i) => `"${String(i).padEnd(1_000)}"`);
+
+  /** Returns the pages, with a change after each. */
+  function pagesWith(change) {
+    const partition = new TestPartition(), pages = [];
+    partition.run(LIST, { type: "push", items });
+    let cursor = "";
+    do {
+      const [next, ...page] = partition.run(LIST, { type: "page", cursor }).split("\n");
+      pages.push(page);
+      cursor = next;
+      change(partition);
+    } while (cursor !== "");
+    assert(pages.length > 1);
+    return pages;
+  }
+
+  it("skip no item while older ones are removed, and end although more are pushed", () => {
+    const pages = pagesWith((partition) => {
+      partition.run(LIST, { type: "drop", count: 100 });
+      partition.run(LIST, { type: "push", items });
+      partition.failOver();
+    });
+    assertEquals(pages.flat(), items);
+  });
+
+  it("continue at the oldest item once a consumer has passed them", () => {
+    const pages = pagesWith((partition) => partition.run(LIST, { type: "drop", count: 900 }));
+    assertEquals(pages[1], items.slice(900));
+  });
+
+  it("do not continue in a later list of the key", () => {
+    const pages = pagesWith((partition) => {
+      partition.run(LIST, { type: "delete" });
+      while (partition.sweep() > 0);
+      partition.failOver();
+      partition.run(LIST, { type: "push", items });
+    });
+    assertEquals(pages[1], []);
+  });
+});
