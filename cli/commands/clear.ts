@@ -35,7 +35,7 @@ export async function clear(invocation: Invocation): Promise<Outcome> {
   noteMissing(inventory.missing);
   const keyed = KEYED_TYPES.find((type) => type === target);
   const contents = contentsOf(inventory, target, name) ??
-    (keyed && await hasUnlistedKeys(invocation, inventory, keyed, name, selection ?? { prefix: "" })
+    (keyed && await hasUnlistedKeys(invocation, inventory, keyed, name, { prefix: "" })
       ? "data of unknown size"
       : undefined);
   if (contents === undefined) {
