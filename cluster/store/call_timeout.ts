@@ -57,8 +57,15 @@ export class CallTimeout {
     this.ms = ms;
   }
 
-  /** @param positions The position of each method's options, as for `EarlyCalls.wrap`. */
-  wrap<T extends object>(methods: T, positions: Readonly<Record<string, number | "scan">>): T {
+  /**
+   * @param positions The position of each method's options, as for `EarlyCalls.wrap`.
+   * @param explain Rejects with the failure of a call on a key, or with one that names its cause.
+   */
+  wrap<T extends object>(
+    methods: T,
+    positions: Readonly<Record<string, number | "scan">>,
+    explain?: (error: unknown, key: string) => Promise<never>,
+  ): T {
     const wrapped = { ...methods } as Record<string, Method>;
     for (const [name, position] of Object.entries(positions)) {
       if (UNLIMITED_METHODS.includes(name)) continue;
@@ -69,9 +76,11 @@ export class CallTimeout {
         if (typeOf(options) !== "Object") return method(...args);
         const call = (limited: CallOptions) =>
           method(...Object.assign([...args], { [at]: limited }));
-        return position === "scan"
-          ? this.#scan(options as CallOptions, call as () => AsyncIterator<unknown>)
-          : this.run(options as CallOptions, call);
+        if (position === "scan") {
+          return this.#scan(options as CallOptions, call as () => AsyncIterator<unknown>);
+        }
+        const result = this.run(options as CallOptions, call);
+        return explain ? result.catch((error) => explain(error, args[0] as string)) : result;
       };
     }
     return wrapped as T;

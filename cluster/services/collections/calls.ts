@@ -4,7 +4,7 @@
  * @module
  */
 import { hasFeature } from "../../coordination/core/features.ts";
-import type { Endpoint } from "../../coordination/engine.ts";
+import type { Endpoint, Returned } from "../../coordination/engine.ts";
 import type { ResultHandler, Served } from "../../store/caller/call.ts";
 import { STORE_POLICIES } from "../../store/caller/declarations.ts";
 import { restoring } from "../../store/caller/failures.ts";
@@ -19,7 +19,7 @@ export const ACTION = "use a list or set";
 
 export const COLLECTION_CALLS: Endpoint<CollectionCalls> = {
   name: "collections",
-  methods: { run: "request" },
+  methods: { run: "request", isLoading: "request" },
 };
 
 type Send = (type: "call" | "query", text: string, argument?: number) => Promise<string>;
@@ -77,6 +77,11 @@ export class CollectionCalls {
         ? this.#peekHandler()
         : resultOf,
     );
+  }
+
+  /** Whether the calls of a partition wait for its leader's load. */
+  isLoading(partition: number): Returned<boolean> {
+    return this.#context.requests.isLoading(partition);
   }
 
   #pagesHandler(): ResultHandler<string> {

@@ -24,7 +24,7 @@ export type Cause = readonly [reason: string, text: string];
 
 const OVERLOADED: Cause = ["overloaded", "too many calls are waiting. Lower the rate"];
 const NO_POLICY: Cause = ["timeout", "its policy is not in force yet. See cluster.health"];
-const LOADING: Cause = [
+export const LOADING: Cause = [
   "timeout",
   "its leader is still loading the partition's lists, sets or queues. Try again",
 ];

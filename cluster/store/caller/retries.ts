@@ -13,6 +13,8 @@ type Context = Pick<Caller, "clock" | "local" | "wallMs">;
 export class Retries {
   readonly #context: Context;
   readonly #dueMs = new Map<Call, number>();
+  /** By partition, when its leader last refused a call because of a load. */
+  readonly #loadingMs = new Map<number, number>();
 
   constructor(context: Context) {
     this.#context = context;
@@ -26,6 +28,7 @@ export class Retries {
   schedule(call: Call, isRestoring: boolean): boolean {
     const { clock, local } = this.#context;
     const { refusal } = call, nowMs = clock.now(), ageMs = nowMs - call.startedMs;
+    if (refusal === "loading") this.#loadingMs.set(call.partition, nowMs);
     const isFinal = refusal === "full" || refusal === "unsupported" || refusal === "largeValue" ||
       (refusal === "followerFull" && ageMs >= FOLLOWER_FULL_MS) ||
       (refusal === "restoring" && isRestoring) ||
@@ -33,6 +36,12 @@ export class Retries {
       (refusal === "diskFailed" && ageMs >= local.leaseMs);
     if (!isFinal) this.#dueMs.set(call, nowMs + Math.min(MAX_BACKOFF_MS, ageMs / 4));
     return !isFinal;
+  }
+
+  /** Whether the calls of a partition wait for a load. */
+  isLoading(partition: number): boolean {
+    const sinceMs = this.#context.clock.now() - (this.#loadingMs.get(partition) ?? -Infinity);
+    return sinceMs <= 2 * MAX_BACKOFF_MS;
   }
 
   has(call: Call): boolean {

@@ -157,6 +157,11 @@ export class StoreCaller implements AttemptOwner {
     return call.outcome.promise as Promise<T>;
   }
 
+  /** As {@link Retries.isLoading}. */
+  isLoading(partition: number): boolean {
+    return this.#retries.isLoading(partition);
+  }
+
   /** Whether a read of the key must wait for a write of this member. */
   hasPendingWrites(partition: number, key: string): boolean {
     return this.order.hasWrites(partition, key) || this.unreplicated.has(partition, key);

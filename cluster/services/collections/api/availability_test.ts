@@ -1,6 +1,6 @@
 // @ts-nocheck: test code
 // The checks also run this file with threads, and through clients.
-import { assert, assertEquals } from "@std/assert";
+import { assert, assertEquals, assertRejects } from "@std/assert";
 import { describe, it } from "node:test";
 import { lists, memberOnly, queue, sets } from "../../../../tests/support/callers.ts";
 import { assertRefused, clusterOf, MIB, range } from "../../../store/_harness.ts";
@@ -166,6 +166,22 @@ describe("a new leader that loads a large set", () => {
       [list.push("k", [1]), list.size("k"), queue(a, "mail").add(0)]
         .map((call) => assertRefused(call, "timeout", "its leader is still loading")),
     );
+  });
+
+  it("is named by a handle's own timeout, which blames no load for another stall", async () => {
+    const { world, members } = await clusterOf("ab", { partitions: 1 });
+    const [leader, caller] = members[0].isLeader("") ? members : members.toReversed();
+    const loads = loadsOf(runtimeOf(leader)), { run } = loads;
+    const loading = Promise.withResolvers();
+    loads.run = (...args) => loading.promise.then(() => run.apply(loads, args));
+    const list = lists(caller, "inbox", { timeoutMs: 200 });
+    for (const call of [() => list.push("k", [1]), () => list.size("k")]) {
+      await assertRejects(call, Error, "after 200 ms: its leader is still loading");
+    }
+    loading.resolve();
+    await world.advance(1_000);
+    world.pause(leader.self.name, 1_000);
+    await assertRejects(() => list.size("k"), Error, "check the members' load and connections");
   });
 });
 

@@ -14,6 +14,7 @@ import { clientInternalsOf } from "../../../member/handles/client_internals.ts";
 import { type HostInternals, internalsOf, ofThisRelease } from "../../../member/internals.ts";
 import { MAX_TTL_MS } from "../../../store/core/operation.ts";
 import { isLocal, STORES } from "../../../store/caller/endpoint.ts";
+import { LOADING } from "../../../store/caller/failures.ts";
 import { delivered, type StoreHost } from "../../../store/caller/member.ts";
 import { type PolicyHandle, policyHandleOf } from "../../../store/caller/policy_handle.ts";
 import type { Listing } from "../../../store/caller/prefix_calls.ts";
@@ -219,7 +220,8 @@ export class Handle {
     converting?: readonly (keyof T)[],
   ): T {
     const all = { ...COMMON_METHODS, ...positions }, timeout = this.#timeout;
-    const limited = timeout?.wrap(methods, all) ?? methods;
+    const limited = timeout?.wrap(methods, all, (error, key) => this.#explain(error, key)) ??
+      methods;
     return Object.freeze(
       this.#internals.early?.wrap(limited, all as never, converting, timeout?.ms) ?? limited,
     );
@@ -274,6 +276,18 @@ export class Handle {
       }
       remaining = listing.remaining;
     }
+  }
+
+  /** The handle's own timeout knows nothing of a call, so it cannot name a load itself. */
+  async #explain(error: unknown, key: string): Promise<never> {
+    if (!(error instanceof ClusterError && error.reason === "timeout")) throw error;
+    const asked = Promise.try(() => this.#calls.isLoading(this.#host.partition(key)));
+    if (!await this.#host.waiting(asked).catch(() => false)) throw error;
+    throw new ClusterError(
+      "timeout",
+      `A call to ${this.subject} timed out after ${this.#timeout!.ms} ms: ${LOADING[1]}`,
+      { cause: error, outcome: error.outcome },
+    );
   }
 
   #prefixOf(options: PrefixOptions, method: "list" | "clear"): string {
