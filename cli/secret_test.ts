@@ -60,7 +60,7 @@ describe("CK_SECRET=false", needs("env", "read", "sys"), () => {
       assertEquals(withVariable("", read, value), {
         member: undefined,
         isOpen: true,
-        client: undefined,
+        client: false,
         cli: undefined,
       });
     }

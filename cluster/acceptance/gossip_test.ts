@@ -65,7 +65,7 @@ describe("gossip() over HTTP/2", needs("net", "read", "env", "sys"), () => {
       coordination: gossip(),
       listen: "127.0.0.1:0",
       partitions: 8,
-      secret: "one",
+      secret: "sixteen letters!",
       logger: silent,
       closeOnSignals: false,
       ...options,
@@ -87,7 +87,10 @@ describe("gossip() over HTTP/2", needs("net", "read", "env", "sys"), () => {
     const request = (init) => new Request("http://localhost/cluster/health/detailed", init);
     const refused = await a.forward(id, request({}));
     assertEquals([refused.status, (await refused.json()).node_name], [401, undefined]);
-    const response = await a.forward(id, request({ headers: { authorization: "Bearer one" } }));
+    const response = await a.forward(
+      id,
+      request({ headers: { authorization: "Bearer sixteen letters!" } }),
+    );
     assertEquals((await response.json()).node_name, "c");
     const metrics = await (await a.metricsRoutes().request("/metrics")).text();
     assertMatch(metrics, /clusterkit_nodes_total 3/);

@@ -17,7 +17,7 @@ describe(
       assertEquals(JSON.parse(out), {
         kept: "Append AppendCallback Attempt Attempt Call Change Client ClientRequest Done " +
           "Envelope InlineList InlineSet KeyCalls KeyLine LazyAbort Operation OrderStamp " +
-          "PendingReply Queue Respond Table Task TaskIndex Transaction ValueWriter Waiter",
+          "PendingReply Queue Respond Table Tagger Task TaskIndex Transaction Waiter",
         // These three classes are faulty on purpose.
         problems: [
           "Widened has another shape",
