@@ -112,9 +112,10 @@ describe("sessionStore with Express", needs("net", "env", "read"), () => {
   });
 
   for (
-    const [by, cookie, options] of [["maxAge", { maxAge: IDLE_MS }], ["ttlMs", {}, {
-      ttlMs: IDLE_MS,
-    }]]
+    const [by, cookie, options] of [
+      ["maxAge", { maxAge: IDLE_MS }],
+      ["ttlMs", {}, { ttlMs: IDLE_MS }],
+    ]
   ) {
     it(`ends a session that was idle for ${by}, and frees it`, async () => {
       const { world, members } = await sharedCluster();

@@ -184,10 +184,10 @@ describe("rateLimitStore", () => {
   it("counts long, odd and non-string keys separately", async () => {
     const [a, b] = (await fiveMembers()).members.map((member) => initialized(member));
     for (const key of [...ODD_KEYS, "", 42, undefined]) {
-      assertEquals([(await a.increment(key)).totalHits, (await b.increment(key)).totalHits], [
-        1,
-        2,
-      ]);
+      assertEquals(
+        [(await a.increment(key)).totalHits, (await b.increment(key)).totalHits],
+        [1, 2],
+      );
     }
   });
 

@@ -32,10 +32,10 @@ describe(
       await Promise.all(values.map((value, i) => live.store("s").set(`${i}`, value)));
       const { out } = await run(0, live, ["backup", "file", "--json"]);
       const { mode, size } = await stat(`${cwd}/file`);
-      assertEquals([JSON.parse(out), mode & 0o777], [
-        { file: "file", entries: 40, bytes: size },
-        0o600,
-      ]);
+      assertEquals(
+        [JSON.parse(out), mode & 0o777],
+        [{ file: "file", entries: 40, bytes: size }, 0o600],
+      );
       assertStringIncludes((await run(0, fresh, ["restore", "file"])).out, "40 entries");
       assertEquals(await Promise.all(values.map((_, i) => fresh.store("s").get(`${i}`))), values);
       assertStringIncludes(
@@ -112,11 +112,10 @@ describe(
       const { code } = await ended;
       socket.destroy();
       silent.close();
-      assertEquals([await readdir(cwd), await readFile(`${cwd}/file`, "utf8"), code], [
-        ["file"],
-        "previous",
-        143,
-      ]);
+      assertEquals(
+        [await readdir(cwd), await readFile(`${cwd}/file`, "utf8"), code],
+        [["file"], "previous", 143],
+      );
     });
 
     it("need the cluster's secret, and a cluster that has one", SLOW, async () => {

@@ -81,11 +81,10 @@ describe("commands as processes", PROCESSES, () => {
     const { partition, leader, copies } = JSON.parse(
       (await exits(0, ["where", key, "--json"], place)).out,
     );
-    assertEquals([partition, leader, copies.length], [
-      place.a.partition(key),
-      place.a.leader(key)!.name,
-      2,
-    ]);
+    assertEquals(
+      [partition, leader, copies.length],
+      [place.a.partition(key), place.a.leader(key)!.name, 2],
+    );
   });
 
   it("plan moves nothing; drain does, with the secret", async () => {
@@ -103,10 +102,10 @@ describe("commands as processes", PROCESSES, () => {
     ]);
     assertStringIncludes(plan.out, "8 replicas would move");
     assertStringIncludes(unknown.err, "there are a, b");
-    assertEquals([held(), denied.err.trimEnd().split("\n").at(-1)], [
-      8,
-      `ck-cluster: http://${place.addr}/guarded has another secret`,
-    ]);
+    assertEquals(
+      [held(), denied.err.trimEnd().split("\n").at(-1)],
+      [8, `ck-cluster: http://${place.addr}/guarded has another secret`],
+    );
     writeFileSync(`${place.cwd}/secret`, `\ufeff${secret}\r\n`, "utf16le");
     const wide = await exits(2, ["drain", ODD, "--secret-file", "secret"], { ...place, env });
     assertStringIncludes(wide.err, "cannot read secret: the file is not UTF-8");

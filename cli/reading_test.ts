@@ -29,11 +29,10 @@ describe("a command line", () => {
 
   it("takes options anywhere, and any key after two dashes", () => {
     const invocation = new Invocation(["--url", "a:1", "where", "--", "--json"]);
-    assertEquals([invocation.argument, invocation.has("json"), invocation.text("url")], [
-      "--json",
-      false,
-      "a:1",
-    ]);
+    assertEquals(
+      [invocation.argument, invocation.has("json"), invocation.text("url")],
+      ["--json", false, "a:1"],
+    );
   });
 
   it("takes addresses as people type them", () => {

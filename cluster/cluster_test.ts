@@ -39,12 +39,15 @@ describe("Cluster", () => {
     const { members } = await cluster(["a", "b", "c", "d"]);
     for (const one of members) {
       assertEquals(namesOf(one.members), ["a", "b", "c", "d"]);
-      assertEquals([led(one), one.health], [16, {
-        status: "healthy",
-        ready: true,
-        reasons: [],
-        failureTolerance: 1,
-      }]);
+      assertEquals(
+        [led(one), one.health],
+        [16, {
+          status: "healthy",
+          ready: true,
+          reasons: [],
+          failureTolerance: 1,
+        }],
+      );
       assertEquals(namesOf(one.replicas("user:42")), namesOf(members[0]!.replicas("user:42")));
       assertEquals(one.version, members[0]!.version);
     }
@@ -102,10 +105,10 @@ describe("Cluster", () => {
         assertLessOrEqual(leaders.length, 1);
       }
     }
-    assertEquals([led(members[1]!) + led(members[2]!), members[0]!.health.status], [
-      64,
-      "critical",
-    ]);
+    assertEquals(
+      [led(members[1]!) + led(members[2]!), members[0]!.health.status],
+      [64, "critical"],
+    );
     coordination.split();
     await coordination.advance(10_000);
     assertEquals(members[0]!.health.status, "healthy");
@@ -246,10 +249,10 @@ describe("Cluster", () => {
     const { coordination, members } = await cluster(["a", "b", "c"]);
     const [a, b] = members as [Cluster, Cluster];
     await a.setting<object>("flags").set({ new: true, key: Uint8Array.of(1, 2) });
-    assertEquals([a.setting("flags").value, a.settings], [
-      { new: true, key: Uint8Array.of(1, 2) },
-      ["flags"],
-    ]);
+    assertEquals(
+      [a.setting("flags").value, a.settings],
+      [{ new: true, key: Uint8Array.of(1, 2) }, ["flags"]],
+    );
     const counts = members.map((one) => one.setting<number>("count"));
     await Promise.all(
       counts.flatMap((count) =>

@@ -111,12 +111,15 @@ function whoeverDecides(it: It): void {
   it("one member alone leads everything at once", async (cluster) => {
     const { join } = await cluster([]);
     const a = await join("a");
-    assertEquals([namesOf(a.members), led(a), a.health], [["a"], 64, {
-      status: "healthy",
-      ready: true,
-      reasons: [],
-      failureTolerance: 0,
-    }]);
+    assertEquals(
+      [namesOf(a.members), led(a), a.health],
+      [["a"], 64, {
+        status: "healthy",
+        ready: true,
+        reasons: [],
+        failureTolerance: 0,
+      }],
+    );
     assert(a.isLeader("user:42") && a.isReplica("user:42"));
     await a.close();
   });

@@ -54,20 +54,23 @@ export class Feed {
   /** Server-sent events: one at once, then one a second. A slow reader skips some. @param dataOf Makes one line. */
   stream(dataOf: (status: Status) => string): ReadableStream<Uint8Array> {
     let own: ReadableStreamDefaultController | undefined;
-    return new ReadableStream({
-      pull: async (stream) => {
-        if (own === undefined && this.isFull) return stream.close(); // many came at once
-        const coming = own === undefined ? this.next() : this.#nextTick();
-        this.#streams.add(own = stream);
-        try {
-          const text = `data: ${dataOf(await coming)}\n\n`;
-          if (this.#streams.has(stream)) stream.enqueue(new TextEncoder().encode(text));
-        } catch {
-          this.#close(stream); // the reader reconnects and gets the error
-        }
+    return new ReadableStream(
+      {
+        pull: async (stream) => {
+          if (own === undefined && this.isFull) return stream.close(); // many came at once
+          const coming = own === undefined ? this.next() : this.#nextTick();
+          this.#streams.add(own = stream);
+          try {
+            const text = `data: ${dataOf(await coming)}\n\n`;
+            if (this.#streams.has(stream)) stream.enqueue(new TextEncoder().encode(text));
+          } catch {
+            this.#close(stream); // the reader reconnects and gets the error
+          }
+        },
+        cancel: () => void this.#streams.delete(own!),
       },
-      cancel: () => void this.#streams.delete(own!),
-    }, { highWaterMark: 0 }); // a body that nobody reads, as that for HEAD, uses no stream slot
+      { highWaterMark: 0 },
+    ); // a body that nobody reads, as that for HEAD, uses no stream slot
   }
 
   #nextTick(): Promise<Status> {

@@ -127,10 +127,10 @@ export function conformance(options: ConformanceOptions): void {
       const done = b.outcomes.get(well);
       assertEquals([done?.type, done?.type === "done" && done.count], ["done", 1]);
       const failed = b.outcomes.get(ill);
-      assertEquals([failed?.type, failed?.type === "failed" && failed.cause], [
-        "failed",
-        "unreachable",
-      ]);
+      assertEquals(
+        [failed?.type, failed?.type === "failed" && failed.cause],
+        ["failed", "unreachable"],
+      );
     });
 
     it("states only advance, and reach all nodes", LONG, () => {

@@ -347,11 +347,10 @@ describe("node.keys", () => {
     const [a, b] = await cluster(w, 2) as [Node, Node];
     assertEquals(a.keys.set("role", "api"), { version: 1, changed: true, large: false });
     assertEquals(a.upsertLocal("role", "api"), { version: 1, changed: false, large: false });
-    assertEquals([a.keys.own, a.keys.of("b"), a.keys.nodes()], [
-      a.localNode,
-      a.node("b"),
-      a.nodes(),
-    ]);
+    assertEquals(
+      [a.keys.own, a.keys.of("b"), a.keys.nodes()],
+      [a.localNode, a.node("b"), a.nodes()],
+    );
     assert(await w.clock.until(() => b.keys.of("a")!.version === 1, SPREAD_MS));
     assertEquals((await b.keys.watch().next()).value[0], b.keys.of("a"));
     assertEquals(b.keys.of("a")!.entries[0]!.value, "api");

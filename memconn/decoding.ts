@@ -57,30 +57,33 @@ function decodedStream(
       into.destroy();
     }
   };
-  return new ReadableStream({
-    async pull(controller) {
-      if (output === undefined) {
-        const first = await read();
-        if (first === undefined) return controller.close(); // an empty body is valid in any coding
-        // Some servers omit the zlib header of "deflate", whose first byte names method 8.
-        const isRaw = name === "createInflate" && (first[0]! & 0x0f) !== 8;
-        const zlib = globalThis.process.getBuiltinModule("node:zlib");
-        decoder = zlib[isRaw ? "createInflateRaw" : name]();
-        output = decoder[Symbol.asyncIterator]();
-        void feed(decoder, first);
-      }
-      const { done, value } = await output.next().catch((cause) => {
-        if (sourceFailure !== undefined) throw sourceFailure.error;
-        reader.cancel(cause).catch(() => {});
-        throw new TypeError(`Cannot decode the body: ${cause.message}`, { cause });
-      });
-      if (!done) return controller.enqueue(new Uint8Array(value)); // zlib shares its buffers
-      controller.close();
-      await reader.cancel();
+  return new ReadableStream(
+    {
+      async pull(controller) {
+        if (output === undefined) {
+          const first = await read();
+          if (first === undefined) return controller.close(); // an empty body is valid in any coding
+          // Some servers omit the zlib header of "deflate", whose first byte names method 8.
+          const isRaw = name === "createInflate" && (first[0]! & 0x0f) !== 8;
+          const zlib = globalThis.process.getBuiltinModule("node:zlib");
+          decoder = zlib[isRaw ? "createInflateRaw" : name]();
+          output = decoder[Symbol.asyncIterator]();
+          void feed(decoder, first);
+        }
+        const { done, value } = await output.next().catch((cause) => {
+          if (sourceFailure !== undefined) throw sourceFailure.error;
+          reader.cancel(cause).catch(() => {});
+          throw new TypeError(`Cannot decode the body: ${cause.message}`, { cause });
+        });
+        if (!done) return controller.enqueue(new Uint8Array(value)); // zlib shares its buffers
+        controller.close();
+        await reader.cancel();
+      },
+      cancel(reason) {
+        decoder?.destroy();
+        return reader.cancel(reason);
+      },
     },
-    cancel(reason) {
-      decoder?.destroy();
-      return reader.cancel(reason);
-    },
-  }, { highWaterMark: 0 });
+    { highWaterMark: 0 },
+  );
 }

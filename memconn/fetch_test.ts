@@ -58,9 +58,13 @@ describe("memFetch", () => {
     await cancelled.promise;
 
     const chunks = [member];
-    const broken = new ReadableStream({
-      pull: (source) => chunks.length ? source.enqueue(chunks.pop()) : source.error(new URIError()),
-    }, { highWaterMark: 0 });
+    const broken = new ReadableStream(
+      {
+        pull: (source) =>
+          chunks.length ? source.enqueue(chunks.pop()) : source.error(new URIError()),
+      },
+      { highWaterMark: 0 },
+    );
     await assertRejects(async () => await (await encoded(broken, "gzip")).arrayBuffer(), URIError);
   });
 
@@ -140,14 +144,14 @@ describe("memFetch", () => {
       );
       const abort = new AbortController();
       const { signal } = abort;
-      const response = await (signalSource === "init"
-        ? fetch("/", { signal })
-        : fetch(new Request("http://node.test/", { signal })));
+      const response =
+        await (signalSource === "init"
+          ? fetch("/", { signal })
+          : fetch(new Request("http://node.test/", { signal })));
       const reader = response.body!.getReader();
       assertEquals((await reader.read()).value, Uint8Array.of(1));
       const reading = assertRejects(
-        () =>
-          deadline(reader.read(), 5_000),
+        () => deadline(reader.read(), 5_000),
         RangeError,
         "enough",
       );

@@ -35,10 +35,13 @@ describe("MigrationService", needs("net", "read", "env", "sys"), () => {
   it("an export can be imported unchanged", async () => {
     await using world = await rig();
     const { client, tables: { data } } = world;
-    data.set(1, [["", ""], ["\ufeffключ\0", "\ufeff😀"], ["k".repeat(5_000), new Uint8Array()], [
-      "x",
-      new Uint8Array(2 ** 20 - 1).fill(255),
-    ], ...entries(50)]);
+    data.set(1, [
+      ["", ""],
+      ["\ufeffключ\0", "\ufeff😀"],
+      ["k".repeat(5_000), new Uint8Array()],
+      ["x", new Uint8Array(2 ** 20 - 1).fill(255)],
+      ...entries(50),
+    ]);
     const { success, count } = await client.receivePartition(
       client.streamPartition({ partition: 1 }, metadata()),
       metadata(),
@@ -164,12 +167,10 @@ describe("MigrationService", needs("net", "read", "env", "sys"), () => {
       statusOf(client.streamPartition({ partition, transfer: `t${partition}` }, metadata()));
     assertEquals([await pull(0), await pull(1)], ["Aborted", "ResourceExhausted"]);
     await coordination.advance(61_000);
-    assertEquals([await silent, await pull(0), await pull(1), tables.data.size], [
-      "DeadlineExceeded",
-      "OK",
-      "OK",
-      0,
-    ]);
+    assertEquals(
+      [await silent, await pull(0), await pull(1), tables.data.size],
+      ["DeadlineExceeded", "OK", "OK", 0],
+    );
   });
 
   it("reads little ahead of a slow caller; transfers of a partition that moves fail", async () => {

@@ -64,9 +64,11 @@ describe("decide()", () => {
       ],
     );
     assertEquals(
-      decided(group, { b: healthyMember(), c: healthyMember(), d: healthyMember() }, {
-        mayVote: () => false,
-      }),
+      decided(
+        group,
+        { b: healthyMember(), c: healthyMember(), d: healthyMember() },
+        { mayVote: () => false },
+      ),
       [],
     );
   });
@@ -113,9 +115,11 @@ describe("decide()", () => {
       [],
     );
     assertEquals(
-      decided(group, { b: healthyMember(), c: unhealthyMember(999), d: healthyMember() }, {
-        zoneOf,
-      }),
+      decided(
+        group,
+        { b: healthyMember(), c: unhealthyMember(999), d: healthyMember() },
+        { zoneOf },
+      ),
       [
         { type: "addVoter", id: "d", address: "d:1" },
         { type: "addLearner", id: "c", address: "c:1" },

@@ -57,7 +57,7 @@ export async function recoverCluster(options: RecoverClusterOptions): Promise<Re
   const { id, address, log, snapshots, logger } = options;
   if (
     options.iAcceptThat !==
-      "acknowledged writes may be lost and the other members never come back"
+    "acknowledged writes may be lost and the other members never come back"
   ) {
     throw new TypeError(
       "Cannot recover a cluster as 'iAcceptThat' must be the exact sentence that acknowledges data loss",

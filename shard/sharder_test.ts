@@ -88,14 +88,14 @@ describe("sharder()", () => {
             assertEquals(owners.peers, fresh.peers);
             assertStrictEquals(before.peers, seen);
             for (const op of ["read", "readWrite"] as const) {
-              const have = step.filter(({ state }) =>
-                state === "participant" || (op === "read" && state === "terminating")
-              ).length;
+              const have =
+                step.filter(({ state }) =>
+                  state === "participant" || (op === "read" && state === "terminating")
+                ).length;
               for (let i = 0; i < 10; i++) {
                 assertEquals(owners.lookup(`k${i}`, have, op), fresh.lookup(`k${i}`, have, op));
               }
-              assertThrows(() =>
-                owners.lookup("k", have + 1, op), NotEnoughNodesError);
+              assertThrows(() => owners.lookup("k", have + 1, op), NotEnoughNodesError);
             }
           }
         }),
@@ -138,9 +138,10 @@ describe("sharder()", () => {
             const fresh = sharder(algorithm, list.reverse(), options);
             assertEquals(owners.peers, fresh.peers);
             for (const op of ["read", "readWrite"] as const) {
-              const have = list.filter(({ state }) =>
-                state === "participant" || (op === "read" && state === "terminating")
-              ).length;
+              const have =
+                list.filter(({ state }) =>
+                  state === "participant" || (op === "read" && state === "terminating")
+                ).length;
               for (const spreadZones of [false, true]) {
                 const key = `${name}${weight}`;
                 assertEquals(

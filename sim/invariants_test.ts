@@ -65,21 +65,24 @@ function alive(node: string, generation: number, incarnation: number): PacketMes
 }
 
 function pushPull(from: ProcessInfo, ...nodes: Partial<PushNodeState>[]): Message {
-  const bytes = streams.seal({
-    type: "pushPull",
-    join: false,
-    nodes: nodes.map((node) => ({
-      name: "b",
-      addr,
-      port: 80,
-      meta: generationTag(1),
-      incarnation: 1,
-      state: 0,
-      vsn: VERSIONS,
-      ...node,
-    })),
-    userState: new Uint8Array(),
-  }, { label: true });
+  const bytes = streams.seal(
+    {
+      type: "pushPull",
+      join: false,
+      nodes: nodes.map((node) => ({
+        name: "b",
+        addr,
+        port: 80,
+        meta: generationTag(1),
+        incarnation: 1,
+        state: 0,
+        vsn: VERSIONS,
+        ...node,
+      })),
+      userState: new Uint8Array(),
+    },
+    { label: true },
+  );
   return { from, kind: "request", bytes };
 }
 

@@ -30,11 +30,11 @@ export async function withRuntimePackages({ step }: Pick<Steps, "step">): Promis
   }
   for (const machine of MACHINES) {
     for (const { name, major, executable } of runtimePackages("node", machine)) {
-      await view(`${name}@${major}`, ["os", "cpu", "bin"], [
-        machine.platform,
-        machine.arch,
-        executable,
-      ]);
+      await view(
+        `${name}@${major}`,
+        ["os", "cpu", "bin"],
+        [machine.platform, machine.arch, executable],
+      );
     }
   }
 }

@@ -154,8 +154,11 @@ const PROGRAMS = [
         });
       const owners = (port) =>
         Promise.all(
-          Array.from({ length: 32 }, async (_, key) =>
-            (await (await fetch(`http://127.0.0.1:${port}/owner/${key}`)).json())[0].name),
+          Array.from(
+            { length: 32 },
+            async (_, key) =>
+              (await (await fetch(`http://127.0.0.1:${port}/owner/${key}`)).json())[0].name,
+          ),
         );
       const counts = (port, count) =>
         eventually(
@@ -279,8 +282,8 @@ const PROGRAMS = [
       process.chdir("${folder.path}");
       process.env.NODE_APP_INSTANCE = "0";
       ${config}${
-          worker.replace(/seeds: \[.*\]/, 'seeds: ["127.0.0.1:7946"]').replace("`:", "`127.0.0.1:")
-        }
+        worker.replace(/seeds: \[.*\]/, 'seeds: ["127.0.0.1:7946"]').replace("`:", "`127.0.0.1:")
+      }
       const { existsSync } = await import("node:fs");
       console.log(module.exports.apps[0].script, cluster.self.addr.endsWith(":7946"), existsSync("data/0"));`,
         /server.mjs true true/,
@@ -515,12 +518,12 @@ const PROGRAMS = [
         `const [secret, command, signal] = [crypto.randomUUID(), Uint8Array.of(7), undefined];
       const orders = { apply: (all) => all.map(({ command }) => command[0]), snapshot: () => [], restore() {} };
       ${
-          code.replaceAll(/.*id: "[bc]".*\n/g, "").replaceAll(
-            /10\.0\.0\.1|0\.0\.0\.0/g,
-            "127.0.0.1",
-          )
-            .replaceAll("/var/lib", folder.path)
-        }
+        code.replaceAll(/.*id: "[bc]".*\n/g, "").replaceAll(
+          /10\.0\.0\.1|0\.0\.0\.0/g,
+          "127.0.0.1",
+        )
+          .replaceAll("/var/lib", folder.path)
+      }
       console.log("result", result);`,
         /result 7/,
       );
@@ -534,11 +537,11 @@ const PROGRAMS = [
       run(
         `Object.assign(process.env, { POD_NAME: "a", POD_IP: "127.0.0.1", PEERS: "localhost" });
       ${
-          code.replaceAll(
-            /"\/tls\/(.*?)"/g,
-            (_, file) => JSON.stringify(`${root}tests/testdata/tls/${PEM[file]}.pem`),
-          )
-        }
+        code.replaceAll(
+          /"\/tls\/(.*?)"/g,
+          (_, file) => JSON.stringify(`${root}tests/testdata/tls/${PEM[file]}.pem`),
+        )
+      }
       import { request } from "node:https";
       console.log("probed", ${get("8081/readyz")});
       process.on("exit", () => console.log("it left as", node.currentState));

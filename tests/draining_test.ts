@@ -33,11 +33,11 @@ const KINDS = {
 };
 
 for (
-  const [title, names, closing] of [["one of three members closes", "abc", "a"], [
-    "the only member closes",
-    "a",
-    "a",
-  ], ["all members close", "abc", "abc"]]
+  const [title, names, closing] of [
+    ["one of three members closes", "abc", "a"],
+    ["the only member closes", "a", "a"],
+    ["all members close", "abc", "abc"],
+  ]
 ) {
   describe(`while ${title}`, () => {
     for (const [kind, begin] of Object.entries(KINDS)) {
@@ -98,10 +98,11 @@ describe("a member that is closing", () => {
       assertRejects(
         async () => {
           for (;;) {
-            await exclusive(cluster, key, () =>
-              pause(sim.clock, 1_100 + 70 * i).then(() =>
-                cluster.store("s").set(key, 1)
-              ));
+            await exclusive(
+              cluster,
+              key,
+              () => pause(sim.clock, 1_100 + 70 * i).then(() => cluster.store("s").set(key, 1)),
+            );
           }
         },
         StoppedError,

@@ -44,10 +44,10 @@ const CASES = {
       io.emit("json", new Date(0), { toJSON: () => "short" }, [shared, shared]);
       io.emit("binary", { bytes: Buffer.of(1, 2) });
     },
-    ...both(["json", "1970-01-01T00:00:00.000Z", "short", [{ a: [1, null] }, { a: [1, null] }]], [
-      "binary",
-      { bytes: Buffer.of(1, 2) },
-    ]),
+    ...both(
+      ["json", "1970-01-01T00:00:00.000Z", "short", [{ a: [1, null] }, { a: [1, null] }]],
+      ["binary", { bytes: Buffer.of(1, 2) }],
+    ),
   },
   "an emit follows socketsJoin": {
     act(io) {

@@ -66,9 +66,11 @@ export async function cancelRestore(invocation: Invocation): Promise<Outcome> {
 function report(invocation: Invocation, verb: string, progress: BackupProgress): Outcome {
   const file = invocation.argument;
   if (invocation.has("json")) printJson({ file, ...progress });
-  else {print([
+  else {
+    print([
       printable(`${verb} ${file === "-" ? "the backup" : file}: ${describeProgress(progress)}.`),
-    ]);}
+    ]);
+  }
   return "done";
 }
 

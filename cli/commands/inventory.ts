@@ -145,10 +145,16 @@ export async function locks(invocation: Invocation): Promise<Outcome> {
         waitersOf(one),
       ]),
     );
-  return report(invocation, inventory, ["locks", "singletons"], [
-    holders("LOCK", "WAITERS", inventory.locks),
-    holders("SINGLETON", "STANDBY", inventory.singletons),
-  ], "No lock is held, and there are no singletons.");
+  return report(
+    invocation,
+    inventory,
+    ["locks", "singletons"],
+    [
+      holders("LOCK", "WAITERS", inventory.locks),
+      holders("SINGLETON", "STANDBY", inventory.singletons),
+    ],
+    "No lock is held, and there are no singletons.",
+  );
 }
 
 /** `stores`: what fills the memory. */
@@ -287,12 +293,14 @@ export function report(
   const truncated = lists.filter((list) => inventory.truncated.includes(list));
   const lines = tables.flatMap((lines) => lines.length === 0 ? [] : ["", ...lines]).slice(1);
   if (!invocation.has("json")) print(lines.length > 0 || missing.length > 0 ? lines : [ifEmpty]);
-  else {printJson({
+  else {
+    printJson({
       ...Object.fromEntries(lists.map((list) => [list, inventory[list]])),
       truncated,
       missing,
       uncounted: inventory.uncounted,
-    });}
+    });
+  }
   if (truncated.length > 0) {
     const remedy = inventory.locks ? "select some with --prefix" : "give the secret to see more";
     const names = truncated.map((list) => list === "bullmqQueues" ? "BullMQ queues" : list);

@@ -17,10 +17,12 @@ export async function plan(invocation: Invocation): Promise<Outcome> {
   await remote.clusterStatus();
   const { moves, dropped, held } = await remote.read(`/plan?${query}`) as unknown as Planned;
   if (invocation.has("json")) printJson({ moves, dropped, held });
-  else {print([
+  else {
+    print([
       ...linesOf({ moves, dropped }),
       ...describeHeld(held).map((line) => printable(line)),
-    ]);}
+    ]);
+  }
   return "done";
 }
 

@@ -63,10 +63,14 @@ function lineByLine(isJson: boolean): Display {
 /** Enter and leave the alternate screen, without cursor and wrapping. */
 const ENTER = "\x1b[?1049h\x1b[?25l\x1b[?7l";
 const LEAVE = "\x1b[?7h\x1b[?25h\x1b[?1049l";
-const SCROLLING = new Map([["\x1b[A", -1], ["k", -1], ["\x1b[B", 1], ["j", 1], ["\x1b[5~", -20], [
-  "\x1b[6~",
-  20,
-]]);
+const SCROLLING = new Map([
+  ["\x1b[A", -1],
+  ["k", -1],
+  ["\x1b[B", 1],
+  ["j", 1],
+  ["\x1b[5~", -20],
+  ["\x1b[6~", 20],
+]);
 
 function fullScreen(first: Status, quit: () => void): Display {
   const { stdin, stdout } = process;

@@ -43,11 +43,14 @@ describe("bad input", () => {
     internalsOf(a.cluster, "test").onStart(({ state }) => cluster = state.cluster);
     const { version } = a.cluster;
     const { ask, transport } = outsider(machines);
-    const profiles = [{ weight: "1" }, { protocols: 2 }, { replicas: 1e9 }, { addr: null }, {
-      services: [],
-    }, {
-      metadata: { a: "x".repeat(1e5) },
-    }];
+    const profiles = [
+      { weight: "1" },
+      { protocols: 2 },
+      { replicas: 1e9 },
+      { addr: null },
+      { services: [] },
+      { metadata: { a: "x".repeat(1e5) } },
+    ];
     const commands = [
       null,
       { type: "toString" },
@@ -91,10 +94,10 @@ describe("bad input", () => {
     }
     await machines.advance(3_000);
     machines.assertOneCluster("abc");
-    assertEquals([
-      a.cluster.version,
-      a.log.filter((line) => line.includes("malformed request")).length,
-    ], [version, 1]);
+    assertEquals(
+      [a.cluster.version, a.log.filter((line) => line.includes("malformed request")).length],
+      [version, 1],
+    );
   });
 
   it("a second process of a name is refused, and takes neither session nor address", async () => {

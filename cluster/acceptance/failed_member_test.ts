@@ -265,12 +265,10 @@ describe("an error that leaves the state intact", () => {
   }
 
   for (
-    const [part, reason, outcome, member] of [["request", "tooLarge", "not-done", "b"], [
-      "response",
-      "leaderFailed",
-      "unknown",
-      "a",
-    ]]
+    const [part, reason, outcome, member] of [
+      ["request", "tooLarge", "not-done", "b"],
+      ["response", "leaderFailed", "unknown", "a"],
+    ]
   ) {
     it(`in the ${part} of a call fails that call at once`, async () => {
       await using members = await trio();

@@ -67,10 +67,10 @@ describe("an error of the engine", PROCESSES, () => {
         assertEquals(await program.call("failWithLock", mode === "thread"), "failed");
       });
       const failed = [503, "a has failed and must be restarted: TypeError: a bug"];
-      assertEquals([await statusOf(addr, "/health"), await statusOf(addr, "/ready")], [
-        failed,
-        failed,
-      ]);
+      assertEquals(
+        [await statusOf(addr, "/health"), await statusOf(addr, "/ready")],
+        [failed, failed],
+      );
       program.signal("SIGTERM");
       const { output, code } = await program.endWithin(10_000);
       assertMatch(output, /this member has failed and must be restarted[^]*a bug/);
@@ -87,10 +87,10 @@ describe("an error of the engine", PROCESSES, () => {
       engineOf(controller).defer(() => assert(false, "a bug"));
       await eventually(() => assert(controller.health.failed));
     });
-    assertEquals([
-      others.filter(decides).length,
-      (await statusOf(controller.self.addr, "/health"))[0],
-    ], [1, 503]);
+    assertEquals(
+      [others.filter(decides).length, (await statusOf(controller.self.addr, "/health"))[0]],
+      [1, 503],
+    );
     await controller.close();
   }
 

@@ -155,13 +155,16 @@ describe("hooks", () => {
     const a = await join("a", false);
     const b = await join("b", true);
     await coordination.advance(60_000);
-    assertEquals([a.health.reasons, led(a), b.members.length], [
+    assertEquals(
+      [a.health.reasons, led(a), b.members.length],
       [
-        "1000 partitions with fewer than 2 replicas",
+        [
+          "1000 partitions with fewer than 2 replicas",
+        ],
+        1_000,
+        2,
       ],
-      1_000,
-      2,
-    ]);
+    );
   });
 
   it("a failed hook is retried while its partition waits", async () => {

@@ -16,18 +16,14 @@ describe("members", () => {
   it("defaults and the member's name can be read before the start, the secret never", async () => {
     await using cluster = new Cluster({ advertiseAddr: "127.0.0.1:1", secret: "hush" });
     const { replicas, minReplicas, evictAfterMs, drainTimeoutMs, leaseMs, hash } = cluster.config;
-    assertEquals([replicas, minReplicas, evictAfterMs, drainTimeoutMs, leaseMs, hash], [
-      3,
-      2,
-      60_000,
-      25_000,
-      2_500,
-      "xxh64",
-    ]);
-    assertEquals([cluster.self.name, JSON.stringify(cluster.config).includes("hush")], [
-      "127.0.0.1:1",
-      false,
-    ]);
+    assertEquals(
+      [replicas, minReplicas, evictAfterMs, drainTimeoutMs, leaseMs, hash],
+      [3, 2, 60_000, 25_000, 2_500, "xxh64"],
+    );
+    assertEquals(
+      [cluster.self.name, JSON.stringify(cluster.config).includes("hush")],
+      ["127.0.0.1:1", false],
+    );
     await using slow = new Cluster({
       advertiseAddr: ":1",
       coordination: raft({ leaseMs: 30_000 }),
@@ -88,9 +84,10 @@ describe("members", () => {
     machines.split("a");
     await machines.advance(6_000);
     assertEquals([a.events, a.cluster.version, ledBy(a)], [["healthChange critical"], version, 0]);
-    assertEquals([heard(b, /health/), b.cluster.health.reasons], [["healthChange degraded"], [
-      "unreachable: a",
-    ]]);
+    assertEquals(
+      [heard(b, /health/), b.cluster.health.reasons],
+      [["healthChange degraded"], ["unreachable: a"]],
+    );
     machines.split();
     await machines.advance(6_000);
     for (const one of [a, b]) assertEquals(heard(one, /health/).at(-1), "healthChange healthy");
@@ -142,10 +139,10 @@ describe("members", () => {
     machines.kill("c");
     const c = machines.start("c", { on: "x" });
     await machines.advance(6_000);
-    assertEquals([c.events, machines.of("b").cluster.members[2]!.addr], [
-      ["up c", "healthChange healthy"],
-      addrOf("x"),
-    ]);
+    assertEquals(
+      [c.events, machines.of("b").cluster.members[2]!.addr],
+      [["up c", "healthChange healthy"], addrOf("x")],
+    );
     machines.kill("a"); // its vote is needed now
     await machines.advance(6_000);
     machines.assertOneCluster("bc");

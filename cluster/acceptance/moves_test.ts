@@ -70,12 +70,10 @@ describe("rebalancing", () => {
       const { replicas, adding } = d.cluster.partitions[partition]!;
       assertEquals([[...from].sort().join(""), replicas.length, adding?.name], ["abc", 3, "d"]);
     }
-    assertEquals([copies.deleted, ledBy(d), d.cluster.health.ready, d.cluster.self.live], [
-      [],
-      0,
-      false,
-      true,
-    ]);
+    assertEquals(
+      [copies.deleted, ledBy(d), d.cluster.health.ready, d.cluster.self.live],
+      [[], 0, false, true],
+    );
     assertEquals(
       d.log.filter((line) => line.startsWith("a hook is slow: partitionAssigned")).length,
       2,
@@ -87,12 +85,10 @@ describe("rebalancing", () => {
     assert((await machines.time.during(rebalancing)).durationMs > 31_000);
     await machines.advance(100);
     assertEquals(moved, 9);
-    assertEquals([copies.calls.length, copies.deleted.length, ledBy(d), d.cluster.health.ready], [
-      9,
-      9,
-      3,
-      true,
-    ]);
+    assertEquals(
+      [copies.calls.length, copies.deleted.length, ledBy(d), d.cluster.health.ready],
+      [9, 9, 3, true],
+    );
   });
 
   it("a rebalance survives a controller failure and a join, and useful transfers continue", async () => {
@@ -123,11 +119,10 @@ describe("rebalancing", () => {
     machines.kill(source!);
     await machines.advance(5_000);
     const again = copies.calls.findLast((call) => call.partition === partition)!;
-    assertEquals([signal.aborted, again.from.length, again.from.includes(source!)], [
-      true,
-      2,
-      false,
-    ]);
+    assertEquals(
+      [signal.aborted, again.from.length, again.from.includes(source!)],
+      [true, 2, false],
+    );
   });
 
   it("the first replica starts empty, a promotion copies nothing, and repairs ignore a pause", async () => {
@@ -152,10 +147,10 @@ describe("rebalancing", () => {
     const { cluster, events } = machines.of("a");
     machines.kill("c");
     await machines.advance(6_000);
-    assertEquals([cluster.health.status, cluster.health.reasons[0]], [
-      "critical",
-      "4 partitions without a leader",
-    ]);
+    assertEquals(
+      [cluster.health.status, cluster.health.reasons[0]],
+      ["critical", "4 partitions without a leader"],
+    );
     await machines.time.during(cluster.remove("c", { force: true }));
     await machines.advance(200);
     machines.assertOneCluster("ab");
@@ -221,11 +216,10 @@ describe("rebalancing", () => {
     const isFrozen = (value: unknown): boolean =>
       typeof value !== "object" ||
       (Object.isFrozen(value) && Object.values(value!).every(isFrozen));
-    assertEquals([given.length, given.every(isFrozen), JSON.stringify(given.slice(0, 4))], [
-      7,
-      true,
-      text,
-    ]);
+    assertEquals(
+      [given.length, given.every(isFrozen), JSON.stringify(given.slice(0, 4))],
+      [7, true, text],
+    );
     assertEquals(cluster.leader("key"), cluster.replicas(cluster.partition("key"))[0]);
   });
 });
@@ -242,11 +236,10 @@ describe("hooks that misbehave", () => {
       },
     });
     await machines.advance(10_000);
-    assertEquals([calls.map((ms) => Math.round(ms - calls[0]!)), ledBy(a), a.log.length], [
-      [0, 1_000, 3_000],
-      12,
-      2,
-    ]);
+    assertEquals(
+      [calls.map((ms) => Math.round(ms - calls[0]!)), ledBy(a), a.log.length],
+      [[0, 1_000, 3_000], 12, 2],
+    );
   });
 
   it("a hook that ignores its signal delays close() by at most drainTimeoutMs", async () => {

@@ -97,11 +97,10 @@ describe("handlers that become due together", () => {
       assertSays(machines.of("a"), /^a is overloaded, and its handlers wait \d\.\d s/);
       await machines.within(3_000, () => seen.runs === CALLS);
       await machines.advance(3_000);
-      assertEquals([cluster.isOverloaded, cluster.health.status, await gauge()], [
-        false,
-        "healthy",
-        "0",
-      ]);
+      assertEquals(
+        [cluster.isOverloaded, cluster.health.status, await gauge()],
+        [false, "healthy", "0"],
+      );
     });
   }
 

@@ -24,11 +24,10 @@ describe("client.call() and fetch()", needs("net", "read", "run", "env", "sys"),
     await world.members.a.transferLeadership(world.key, "b");
     await world.coordination.advance(100);
     assertEquals(await (await client.fetch(world.key, "/who", post)).text(), "b!");
-    assertEquals([...new Set(world.asked.slice(1))], [
-      "c /who",
-      "a /cluster/v1/topology",
-      "b /who",
-    ]);
+    assertEquals(
+      [...new Set(world.asked.slice(1))],
+      ["c /who", "a /cluster/v1/topology", "b /who"],
+    );
   });
 
   it("a closed port: reads go to the next replica, a write waits for the next leader", async () => {

@@ -18,10 +18,10 @@ describe("createClient()", needs("net", "read", "env", "sys"), () => {
       const client = await world.connect("a");
       assertEquals(plain(client), plain(a));
       for (const key of ["", "ключ", "user:123", "\ud800"]) {
-        assertEquals([client.partition(key), client.leader(key)!.name], [
-          a.partition(key),
-          a.leader(key)!.name,
-        ]);
+        assertEquals(
+          [client.partition(key), client.leader(key)!.name],
+          [a.partition(key), a.leader(key)!.name],
+        );
       }
       assert(
         [client.members, client.members[0]!.services, client.replicas("x")].every(Object.isFrozen),
@@ -197,9 +197,15 @@ describe("createClient()", needs("net", "read", "env", "sys"), () => {
 
   it("names the option that is wrong", async () => {
     const wrong = {
-      endpoints: [[], "a:1", [undefined], ["ftp://a"], ["a:99999"], ["/cluster"], [
-        "http://me:pw@a",
-      ]],
+      endpoints: [
+        [],
+        "a:1",
+        [undefined],
+        ["ftp://a"],
+        ["a:99999"],
+        ["/cluster"],
+        ["http://me:pw@a"],
+      ],
       timeoutMs: [0, NaN, "1"],
       cacheTtlMs: [-1],
       discover: ["no"],

@@ -185,12 +185,14 @@ export class Scopes {
     this.#dueMs = Infinity;
     for (const scope of this.#open) {
       if (scope.deadlineMs > nowMs) this.#schedule(scope.deadlineMs);
-      else {scope.end(
+      else {
+        scope.end(
           "timeout",
           new ClusterError("timeout", `no answer within ${scope.timeoutMs} ms`, {
             outcome: "unknown",
           }),
-        );}
+        );
+      }
     }
   }
 }

@@ -70,9 +70,11 @@ describe("views on their way to a client", () => {
           const before = cache.view;
           cache.offer({ cluster: "x", hash: "md5", current: true, agreed, view });
           if (agreed) assert(cache.view === (view.version > before.version ? view : before));
-          else {assert(
+          else {
+            assert(
               cache.view.partitions === view.partitions && cache.view.version > before.version,
-            );}
+            );
+          }
         }
       }),
       { seed: 113 },

@@ -46,13 +46,16 @@ import type { MemberIdentity } from "./storage/member_storage.ts";
 const PROFILE_NAMES = { hasAppData: "copies" } as const;
 const PROFILE = fields<Profile>(PROFILE_NAMES);
 
-const MEMBER = fields<MemberRecord>({ ...PROFILE_NAMES, lastProcessId: "lastStart" }, {
-  session: fields<Session>({ processId: "start" }),
-  leaving: tags<NonNullable<MemberRecord["leaving"]>>({
-    permanently: "for-good",
-    temporarily: "returns",
-  }),
-});
+const MEMBER = fields<MemberRecord>(
+  { ...PROFILE_NAMES, lastProcessId: "lastStart" },
+  {
+    session: fields<Session>({ processId: "start" }),
+    leaving: tags<NonNullable<MemberRecord["leaving"]>>({
+      permanently: "for-good",
+      temporarily: "returns",
+    }),
+  },
+);
 
 const REPLICAS = elements(fields<Replica>({ addedVersion: "added" }));
 
@@ -113,25 +116,27 @@ const BATCHED_COMMANDS = {
 /** A command in the Raft log, or in a request to the controller. */
 export const COMMAND: Renaming<Command> = variants(COMMAND_TYPES, {
   ...BATCHED_COMMANDS,
-  batch: fields<commands.Batch>({}, {
-    commands: elements(variants<Command>(COMMAND_TYPES, BATCHED_COMMANDS)),
-  }),
+  batch: fields<commands.Batch>(
+    {},
+    { commands: elements(variants<Command>(COMMAND_TYPES, BATCHED_COMMANDS)) },
+  ),
   bootstrap: fields<commands.BootstrapCommand>({ baseVersion: "base" }),
   join: fields<commands.Join>({}, { profile: PROFILE }),
   open: fields<commands.Open>({ processId: "start" }, { profile: PROFILE }),
   update: fields<commands.Update>({}, { profile: PROFILE }),
-  assign: fields<commands.Assign>({ allowsLeaders: "calm", endsRebalance: "settled" }, {
-    changes: elements(PARTITION_CHANGE),
-  }),
+  assign: fields<commands.Assign>(
+    { allowsLeaders: "calm", endsRebalance: "settled" },
+    { changes: elements(PARTITION_CHANGE) },
+  ),
   set: fields<commands.SetSetting>({ expectedVersion: "on" }),
   persisted: fields<commands.MarkPersisted>({ epochs: "tokens" }),
 });
 
 /** `member.json`. With etcd and PostgreSQL it includes the latest state. */
-export const IDENTITY: Renaming<MemberIdentity & { readonly state?: State }> = fields({
-  incarnation: "life",
-  formerCluster: "only",
-}, { state: STATE });
+export const IDENTITY: Renaming<MemberIdentity & { readonly state?: State }> = fields(
+  { incarnation: "life", formerCluster: "only" },
+  { state: STATE },
+);
 
 /** The value that a member of a `gossip()` cluster publishes. */
 export const ANNOUNCEMENT: Renaming<Announcement> = fields({
@@ -139,15 +144,21 @@ export const ANNOUNCEMENT: Renaming<Announcement> = fields({
   completeReplicas: "whole",
 });
 
-const HELLO = fields<PeerRequest>({}, {
-  hello: fields<Hello>({
-    incarnation: "life",
-    processId: "start",
-    probers: "askers",
-    formerCluster: "only",
-    isRequesterMember: "knowsYou",
-  }, { cluster: fields<ClusterSummary>({ hasLeader: "works" }) }),
-});
+const HELLO = fields<PeerRequest>(
+  {},
+  {
+    hello: fields<Hello>(
+      {
+        incarnation: "life",
+        processId: "start",
+        probers: "askers",
+        formerCluster: "only",
+        isRequesterMember: "knowsYou",
+      },
+      { cluster: fields<ClusterSummary>({ hasLeader: "works" }) },
+    ),
+  },
+);
 
 const REQUEST_TYPES = { depart: "bye" } as const;
 
@@ -161,20 +172,25 @@ const REQUEST = variants<PeerRequest | TermRequest>(REQUEST_TYPES, {
   ...CONTROLLER_REQUESTS,
   hello: HELLO,
   superseded: HELLO,
-  controller: fields<TermRequest>({ request: "question" }, {
-    request: variants<ControllerRequest>(REQUEST_TYPES, CONTROLLER_REQUESTS),
-  }),
-  member: fields<MemberRequest>({ request: "question" }, {
-    request: variants<ReplicaQuery>({ replicas: "copies" }, {
-      replicas: fields<ReplicaQuery>({ epoch: "reign" }),
-    }),
-  }),
+  controller: fields<TermRequest>(
+    { request: "question" },
+    { request: variants<ControllerRequest>(REQUEST_TYPES, CONTROLLER_REQUESTS) },
+  ),
+  member: fields<MemberRequest>(
+    { request: "question" },
+    {
+      request: variants<ReplicaQuery>(
+        { replicas: "copies" },
+        { replicas: fields<ReplicaQuery>({ epoch: "reign" }) },
+      ),
+    },
+  ),
 });
 
-const RESPONSE = variants<PeerResponse>({}, {
-  hello: HELLO,
-  older: fields<PeerResponse>({ incarnation: "life" }),
-});
+const RESPONSE = variants<PeerResponse>(
+  {},
+  { hello: HELLO, older: fields<PeerResponse>({ incarnation: "life" }) },
+);
 
 const REPLICA_REPORTS = elements(
   fields<ReplicaReport>({ replicaId: "copy", hasAppData: "isCarried" }),

@@ -198,10 +198,10 @@ describe("cluster.api()", () => {
     await Promise.all([worker.close(), coordination.advance(1_000)]);
     const { tasks: [{ failedMs: _, ...task }], truncated } =
       (await post("/failed-tasks", { queue: "mail" })).result;
-    assertEquals([task, truncated], [
-      { id: "1", key: "k", error: "Error: refused", attempts: 1 },
-      false,
-    ]);
+    assertEquals(
+      [task, truncated],
+      [{ id: "1", key: "k", error: "Error: refused", attempts: 1 }, false],
+    );
     for (const isRetried of [true, false]) {
       const { result } = await post("/retry-task", { queue: "mail", id: "1", key: "k" });
       assertEquals(result, isRetried);

@@ -49,10 +49,13 @@ export async function forwarded(request: Request, options: ForwardOptions): Prom
   }
   const refusal = (why: string): Forwarded => ({
     outcome: "refused",
-    response: Response.json({ error: `${why}: try again` }, {
-      status: 503,
-      headers: { "retry-after": "1", [EPOCH_HEADER]: String(options.view.version) },
-    }),
+    response: Response.json(
+      { error: `${why}: try again` },
+      {
+        status: 503,
+        headers: { "retry-after": "1", [EPOCH_HEADER]: String(options.view.version) },
+      },
+    ),
   });
   if (request.headers.has(FORWARDED_HEADER)) {
     return refusal("this member does not lead the key now");

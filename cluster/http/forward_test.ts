@@ -80,10 +80,10 @@ describe("cluster.forward()", needs("net", "read", "sys", "env"), () => {
     );
     for (const coding of ["x-gzip", "gzip", "GZIP"]) {
       const response = await world.send({ headers: { "x-coding": coding } });
-      assertEquals([response.headers.get("content-encoding"), await response.bytes()], [
-        coding,
-        bytes,
-      ]);
+      assertEquals(
+        [response.headers.get("content-encoding"), await response.bytes()],
+        [coding, bytes],
+      );
     }
   });
 

@@ -160,10 +160,11 @@ for (const thread of [false, true]) {
     it("admits a verified certificate, unless forward() has presented it", async () => {
       const tls = testTls();
       await using cluster = await join({ secret });
-      await using server = await mount(cluster, { token: true }, {
-        ...tls,
-        requestClientCert: true,
-      });
+      await using server = await mount(
+        cluster,
+        { token: true },
+        { ...tls, requestClientCert: true },
+      );
       assertEquals(await statusOf(server.addr, "/metrics", {}, tls), 200);
       const forwarded = { "x-cluster-forwarded": "1" };
       assertEquals(await statusOf(server.addr, "/metrics", forwarded, tls), 401);

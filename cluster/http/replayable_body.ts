@@ -35,14 +35,17 @@ export class ReplayableBody {
     if (this.#reader === undefined) return null;
     const copy = ++this.#copies;
     const again = this.#reads.slice().values();
-    return new ReadableStream({
-      pull: async (sink) => {
-        if (copy !== this.#copies) return await new Promise(() => {}); // closing would look like the end of the body
-        const chunk = await (again.next().value ?? this.#read());
-        if (chunk === undefined) sink.close();
-        else sink.enqueue(chunk);
+    return new ReadableStream(
+      {
+        pull: async (sink) => {
+          if (copy !== this.#copies) return await new Promise(() => {}); // closing would look like the end of the body
+          const chunk = await (again.next().value ?? this.#read());
+          if (chunk === undefined) sink.close();
+          else sink.enqueue(chunk);
+        },
       },
-    }, { highWaterMark: 0 });
+      { highWaterMark: 0 },
+    );
   }
 
   #read(): Promise<Uint8Array | undefined> {

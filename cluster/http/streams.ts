@@ -90,11 +90,14 @@ export class WatchStreams {
     let own: Sink;
     this.#context.counts.streams++;
     this.#heartbeat ??= setInterval(() => this.#runtime.observe(() => this.#beat()), HEARTBEAT_MS);
-    const body = new ReadableStream<Uint8Array>({
-      start: (sink) => begin(own = sink),
-      pull: (sink) => this.#catchUp(sink),
-      cancel: () => this.#forget(own),
-    }, { highWaterMark, size: ({ length }) => length });
+    const body = new ReadableStream<Uint8Array>(
+      {
+        start: (sink) => begin(own = sink),
+        pull: (sink) => this.#catchUp(sink),
+        cancel: () => this.#forget(own),
+      },
+      { highWaterMark, size: ({ length }) => length },
+    );
     return c.body(body, 200, eventStreamHeaders());
   }
 

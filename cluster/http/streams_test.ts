@@ -20,11 +20,10 @@ describe("streams of cluster.api()", () => {
     const events = await heard;
     assertEquals(events[0].detail.member.metadata, metadata);
     const types = [...new Set(events.map(({ type }) => type))];
-    assertEquals([types[0], types.includes("partitionChange"), types.includes("made up")], [
-      "join",
-      true,
-      false,
-    ]);
+    assertEquals(
+      [types[0], types.includes("partitionChange"), types.includes("made up")],
+      ["join", true, false],
+    );
     assertEquals((await api.request("/v1/events")).status, 503);
   });
 

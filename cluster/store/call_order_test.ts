@@ -142,10 +142,10 @@ describe("unawaited calls of one member on one key", () => {
       Array.fromAsync(store.list()),
       leader.store("s").get("k", { from: "nearest" }),
     ]);
-    assertEquals([await store.get("else"), await leader.store("s").get("k")], [
-      undefined,
-      undefined,
-    ]);
+    assertEquals(
+      [await store.get("else"), await leader.store("s").get("k")],
+      [undefined, undefined],
+    );
     assertEquals(await leader.store("s").get("k", { [AWAIT_PENDING_WRITES]: true }), 1);
     assertEquals(await waiting, [1, 1, [["k", 1]], undefined]);
     await world.advance(1_000);

@@ -156,11 +156,13 @@ describe("a restart of all members with full disks", () => {
       }
       const backup = backedUp(members[0], "idle");
       if (expected === 2) assertEquals(await backup, [2, 1]);
-      else {await assertRefused(
+      else {
+        await assertRefused(
           backup,
           "diskFailed",
           'disks of "a", "b", "c" accept no writes: free',
-        );}
+        );
+      }
     });
   }
 });

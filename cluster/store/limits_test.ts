@@ -42,11 +42,10 @@ describe("stores at their limits", () => {
     const text = "x".repeat(1 << 20);
     for (let i = 0; i < 32; i++) led.append([[groupOf("one"), text]]);
     const next = await assertRejects(() => store.set("key", 2), ClusterError);
-    assertEquals([first.outcome, next.outcome, led.append([[groupOf("one"), "1"]])], [
-      "unknown",
-      "not-done",
-      "overloaded",
-    ]);
+    assertEquals(
+      [first.outcome, next.outcome, led.append([[groupOf("one"), "1"]])],
+      ["unknown", "not-done", "overloaded"],
+    );
   });
 
   it("a snapshot in many chunks is exact, whatever is written meanwhile", async () => {

@@ -20,11 +20,10 @@ describe("expiry", () => {
     await world.advance(900);
     assertEquals(await store.get("0"), 0);
     await world.advance(100);
-    assertEquals([
-      await store.get("1", { from: "nearest" }),
-      await store.get("2"),
-      await store.take("3"),
-    ], [undefined, undefined, undefined]);
+    assertEquals(
+      [await store.get("1", { from: "nearest" }), await store.get("2"), await store.take("3")],
+      [undefined, undefined, undefined],
+    );
     assertEquals(await Array.fromAsync(store.entries()), []);
     assertEquals(await Array.fromAsync(store.list({ prefix: "77" })), []);
     await world.advance(1_000);
@@ -112,11 +111,11 @@ describe("atomic operations", () => {
       await race("take"),
     ];
     const first = await play();
-    assertEquals(first.map((results) => results.toSorted()), [[false, false, true], [11, 12, 13], [
-      13,
-      undefined,
-      undefined,
-    ]]);
+    assertEquals(first.map((results) => results.toSorted()), [
+      [false, false, true],
+      [11, 12, 13],
+      [13, undefined, undefined],
+    ]);
     assertEquals([await play(), await stores[0].get("k")], [first, undefined]);
   });
 
@@ -168,11 +167,14 @@ describe("list and clear", () => {
     for (const typo of ["ada:", { prefx: "ada:" }]) {
       await assertRejects(() => store.clear(typo), TypeError);
     }
-    assertEquals([
-      await store.clear({ prefix: "ada:" }),
-      await store.clear(),
-      await members[0].store("s2").clear(),
-    ], [600, 1, 1]);
+    assertEquals(
+      [
+        await store.clear({ prefix: "ada:" }),
+        await store.clear(),
+        await members[0].store("s2").clear(),
+      ],
+      [600, 1, 1],
+    );
   });
 });
 
@@ -250,11 +252,10 @@ describe("a store's handle", () => {
       Error,
       'minReplicas is 3. Restart or remove "c"',
     );
-    assertEquals([error.reason, error.outcome, await a.store("s").get("k")], [
-      "tooFewReplicas",
-      "unknown",
-      1,
-    ]);
+    assertEquals(
+      [error.reason, error.outcome, await a.store("s").get("k")],
+      ["tooFewReplicas", "unknown", 1],
+    );
   });
 
   for (const clock of ["monotonic", "wall"]) {
@@ -268,10 +269,11 @@ describe("a store's handle", () => {
         local: {},
       };
       let sent = 0;
-      const client = new StoreCaller(context, { route: () => sent++ }, {
-        id: "a",
-        causeOf: () => ["timeout", ""],
-      });
+      const client = new StoreCaller(
+        context,
+        { route: () => sent++ },
+        { id: "a", causeOf: () => ["timeout", ""] },
+      );
       const written = client.run(0, operation("set", "k", "1"), {}, () => {});
       client.update(state(1));
       nowMs[clock] += 600_000;

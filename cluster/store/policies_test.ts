@@ -204,11 +204,10 @@ for (const [kind, { command, limitOf, open }] of Object.entries(KINDS)) {
       await used.write();
       assertEquals(await healthLater(), "degraded");
       const rows = await admin(a, "/policies");
-      assertEquals([rows.length, rows[0].kept, JSON.parse(JSON.stringify(rows.at(-1)))], [
-        820,
-        "earlierRelease",
-        { type, name: "used", policy: { maxBytes: 1e6 }, kept: "inUse" },
-      ]);
+      assertEquals(
+        [rows.length, rows[0].kept, JSON.parse(JSON.stringify(rows.at(-1)))],
+        [820, "earlierRelease", { type, name: "used", policy: { maxBytes: 1e6 }, kept: "inUse" }],
+      );
       await assertRefused(drop("used"), "notEmpty", "clear it first");
       await drop("0");
       await assertRejects(() => drop("0"), RangeError, "it has none");

@@ -41,10 +41,10 @@ describe("list() and clear() with a prefix that ends in a separator", () => {
     for (let count = 2_000; usage.pinnedBytes < 0.95 * MIB; count += 100) {
       await fill(store, count, 100);
     }
-    assertEquals([await keysOf(store, "user7:"), usage.prefixIndexBytes], [
-      ["user7:0", "user7:1"],
-      0,
-    ]);
+    assertEquals(
+      [await keysOf(store, "user7:"), usage.prefixIndexBytes],
+      [["user7:0", "user7:1"], 0],
+    );
     await store.clear({ prefix: "user1" });
     await store.clear({ prefix: "user2" });
     await world.advance(1_000);

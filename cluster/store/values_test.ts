@@ -91,10 +91,12 @@ describe("values", () => {
 
   it("are read only up to the limit, whatever makes them long", () => {
     for (
-      const [name, item] of [["at", new Date(2e12)], ["n".repeat(500), 1], ["n", 10n ** 99n], [
-        "n",
-        Math.PI,
-      ]]
+      const [name, item] of [
+        ["at", new Date(2e12)],
+        ["n".repeat(500), 1],
+        ["n", 10n ** 99n],
+        ["n", Math.PI],
+      ]
     ) {
       let reads = 0;
       const row = Object.defineProperty({}, name, { enumerable: true, get: () => (reads++, item) });
@@ -113,10 +115,10 @@ describe("values", () => {
           const text = JSON.stringify(json);
           const tagged = `[${text},null,{"$bytes":{"Date":"5"}}]`;
           for (
-            const [value, expected] of [[json, text], [
-              Object.assign([json], { 2: new Date(5) }),
-              tagged,
-            ]]
+            const [value, expected] of [
+              [json, text],
+              [Object.assign([json], { 2: new Date(5) }), tagged],
+            ]
           ) {
             assertEquals(encodeValue(value, expected.length), expected);
             assertThrows(() => encodeValue(value, expected.length - 1), Error, "at most");

@@ -30,10 +30,10 @@ describe("a blocked application", () => {
       RegExp(`application of ${busy.cluster.self.name} blocks`),
     );
     await machines.advance(4_000);
-    assertEquals([runs, other.cluster.health.status], [
-      [true, false, false, false, true, true],
-      "healthy",
-    ]);
+    assertEquals(
+      [runs, other.cluster.health.status],
+      [[true, false, false, false, true, true], "healthy"],
+    );
   });
 
   it("still runs jobs, locks, objects and tasks after a handoff that was cancelled meanwhile", async () => {

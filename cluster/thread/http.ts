@@ -138,14 +138,17 @@ function streamOf(
   chunks: AsyncGenerator<Uint8Array>,
   cancel = (): void => void chunks.return(undefined).catch(() => {}),
 ): ReadableStream<Uint8Array> {
-  return new ReadableStream({
-    async pull(controller) {
-      const next = await chunks.next().catch((error) =>
-        error instanceof StoppedError ? undefined : Promise.reject(error)
-      );
-      if (next?.done === false) controller.enqueue(next.value);
-      else controller.close();
+  return new ReadableStream(
+    {
+      async pull(controller) {
+        const next = await chunks.next().catch((error) =>
+          error instanceof StoppedError ? undefined : Promise.reject(error)
+        );
+        if (next?.done === false) controller.enqueue(next.value);
+        else controller.close();
+      },
+      cancel,
     },
-    cancel,
-  }, { highWaterMark: 0 });
+    { highWaterMark: 0 },
+  );
 }

@@ -75,9 +75,12 @@ describe("a member with a real thread", needs("net", "read", "write", "run", "en
 
   it("fails, and keeps its process alive, when the thread dies", SLOW, async () => {
     await using member = Program.of(file("member"), {});
-    await member.call("join", "raft", { leaseMs: 30_000 }, {
-      engineFile: fileURLToPath(file("mortal_engine")),
-    });
+    await member.call(
+      "join",
+      "raft",
+      { leaseMs: 30_000 },
+      { engineFile: fileURLToPath(file("mortal_engine")) },
+    );
     const [outcome, message, ...after] = await member.call("killEngine");
     assertMatch(message, /thread has ended.*a bug/s);
     assertEquals([outcome, ...after], ["unknown", "failed", true, false, 503]);

@@ -155,8 +155,8 @@ function job(job: JobStatus, nowMs: number): Markup {
 <span>${job.nextMs !== undefined && "next "}${nextRunOf(job, nowMs)}</span>
 <span class="marks" aria-hidden="true">${marks}</span><span>${lastRun}</span>
 <small>${outcomesOf(job)}</small><bdi class="bad error">${error}</bdi></summary>${
-    last && history
-  }</details>`;
+  last && history
+}</details>`;
 }
 
 function outcomeOf({ outcome }: RunStatus): Markup {
@@ -229,15 +229,15 @@ function stores(inventory: Inventory): Markup {
   ]);
   return markup`${head("Stores", inventory, ["stores"])}
 ${
-    scrolling(
-      "Stores",
-      facts(
-        ["Store", "Entries", "Size", "Hit rate", "Evictions", "Failures"],
-        rows,
-        inventory.stores,
-      ),
-    )
-  }`;
+  scrolling(
+    "Stores",
+    facts(
+      ["Store", "Entries", "Size", "Hit rate", "Evictions", "Failures"],
+      rows,
+      inventory.stores,
+    ),
+  )
+}`;
 }
 
 function collections(inventory: Inventory): Markup {
@@ -321,9 +321,9 @@ function gauge(memory: MemoryStatus): Markup {
     }%"></i>`;
   return markup`<li><b>${member}</b>
 <span class="gauge" aria-hidden="true">${part("leads", dataBytes - evictableBytes)}${
-    part("holds", evictableBytes)
-  }</span>
+  part("holds", evictableBytes)
+}</span>
 <small class="${memoryToneOf(memory)}">${size(dataBytes)}${
-    budgetBytes && ` of ${size(budgetBytes)}`
-  }</small></li>`;
+  budgetBytes && ` of ${size(budgetBytes)}`
+}</small></li>`;
 }

@@ -76,8 +76,9 @@ function partitionBars({ members, partitions }: Status): Bar {
 
 function shareBars({ members }: Status): Bar {
   const max = Math.max(...members.map(({ share = 0 }) => share)) || 1;
-  return ({ share = 0 }) =>
-    markup`<td class="picture"><div class="bar">${stretch("leads", share / max)}</div></td>
+  return (
+    { share = 0 },
+  ) => markup`<td class="picture"><div class="bar">${stretch("leads", share / max)}</div></td>
 <td class="number" data-label="share">${percent(share, 1)}</td>`;
 }
 

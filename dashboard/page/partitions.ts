@@ -18,10 +18,11 @@ const MAX_NUMBERED = 256;
 
 /** The script fills `#chosen` from the row of the partition that is chosen in the map. */
 export function partitions(status: Status): Markup {
-  const cells = conditionsOf(status).map((condition, id) =>
-    markup`<i role="option" id="p${id}" data-p="${id}" class="${condition}"
-title="${MEANINGS[condition]}">${id}</i>`
-  );
+  const cells = conditionsOf(status).map((
+    condition,
+    id,
+  ) => markup`<i role="option" id="p${id}" data-p="${id}" class="${condition}"
+title="${MEANINGS[condition]}">${id}</i>`);
   const rows = status.partitions.map(({ id, leader = "nobody", token = "–", replicas, behind }) => {
     const names = [...replicas, ...behind.map((name) => `${name} (behind)`)].join(", ") ||
       "none";

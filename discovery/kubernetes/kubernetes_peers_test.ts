@@ -61,10 +61,10 @@ async function pod(options: Partial<KubernetesPeersOptions> = {}) {
     async next(version?: string) {
       await until("a request", () => server.received.length > 0);
       const received = server.received.shift()!;
-      assertEquals([received.query.resourceVersion, received.query.watch], [
-        version,
-        version && "true",
-      ]);
+      assertEquals(
+        [received.query.resourceVersion, received.query.watch],
+        [version, version && "true"],
+      );
       return received;
     },
     /** Lists one pod. @returns The response to the watch that follows. */

@@ -107,15 +107,14 @@ async function pods(manifest: string, ip: string) {
 
 describe("examples/deploy", needs("posix", "net", "read", "write", "run", "env", "sys"), () => {
   for (
-    const [manifest, ip, replaced] of [["deployment.yaml", "::1", [0]], [
-      "statefulset.yaml",
-      "127.0.0.1",
-      [
+    const [manifest, ip, replaced] of [
+      ["deployment.yaml", "::1", [0]],
+      ["statefulset.yaml", "127.0.0.1", [
         0,
         1,
         2,
-      ],
-    ]] as const
+      ]],
+    ] as const
   ) {
     it(`${manifest}: pods meet at ${ip} by mutual TLS, pass their probes, keep data when ${replaced.length} restart, and can be backed up`, async () => {
       await using all = await pods(manifest, ip);
@@ -130,10 +129,10 @@ describe("examples/deploy", needs("posix", "net", "read", "write", "run", "env",
       for (const pod of replaced) all.start(pod);
       await all.probe(0, "readinessProbe");
       assertEquals(await all.visit(0), "4");
-      assertEquals([await all.scrape(0, ""), await all.scrape(0, readOnlyToken(SECRET))], [
-        401,
-        200,
-      ]);
+      assertEquals(
+        [await all.scrape(0, ""), await all.scrape(0, readOnlyToken(SECRET))],
+        [401, 200],
+      );
       const { code, output } = await all.backUp(0);
       assertEquals(code, 0, output);
     });

@@ -8,12 +8,10 @@ describe("swimSettings()", () => {
   it("is ckit's configuration by default", () => {
     const { probeIntervalMs, probeTimeoutMs, streamTimeoutMs, maxPacketBytes, lagThresholdMs } =
       swimSettings();
-    assertEquals([probeIntervalMs, probeTimeoutMs, streamTimeoutMs, maxPacketBytes], [
-      5000,
-      2000,
-      2000,
-      10_485_760,
-    ]);
+    assertEquals(
+      [probeIntervalMs, probeTimeoutMs, streamTimeoutMs, maxPacketBytes],
+      [5000, 2000, 2000, 10_485_760],
+    );
     assertEquals(lagThresholdMs, 500);
   });
 

@@ -18,11 +18,10 @@ function walk(index, from, reverse) {
 function assertAgrees(index, model, place) {
   const isBefore = (key, score) => compare([score, key], place) < 0;
   const count = model.filter((row) => compare(row, place) < 0).length;
-  assertEquals([index.size, rowAt(index, index.first), rowAt(index, index.last)], [
-    model.length,
-    model[0],
-    model.at(-1),
-  ]);
+  assertEquals(
+    [index.size, rowAt(index, index.first), rowAt(index, index.last)],
+    [model.length, model[0], model.at(-1)],
+  );
   assertEquals(walk(index, index.seek(isBefore, false), false), model.slice(count));
   assertEquals(walk(index, index.seek(isBefore, true), true), model.slice(0, count).reverse());
   assertEquals(rowAt(index, index.after(...place)), model.find((row) => compare(row, place) > 0));

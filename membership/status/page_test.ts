@@ -27,11 +27,10 @@ for (const [protocol, world] of worlds) {
       await transport.close();
       await clock.until(() => a!.peers.length === 1, 60_000);
       const { members, events } = await statusOf(page);
-      assertEquals(members.map(({ name, state, share }) => [name, state, share]), [[
-        "a",
-        "participant",
-        1,
-      ], ["c", "down", 0]]);
+      assertEquals(members.map(({ name, state, share }) => [name, state, share]), [
+        ["a", "participant", 1],
+        ["c", "down", 0],
+      ]);
       for (const line of ["c joined", "b is now participant", "b left", "c is down"]) {
         assert(events.some(({ text }) => text === line), line);
       }

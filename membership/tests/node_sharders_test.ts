@@ -45,10 +45,11 @@ for (const [protocol, world] of worlds) {
       const { start, warnings, during, end } = site();
       const [a, b] = [await start("a"), await start("b", { sharder: ring({ hash: murmur3 }) })];
       const viewer = await start("c", { sharder: jump() }, true);
-      assertEquals([a, b, viewer].map(({ health }) => health.sharderMismatches), [["b"], ["a"], [
-        "a",
-        "b",
-      ]]);
+      assertEquals([a, b, viewer].map(({ health }) => health.sharderMismatches), [
+        ["b"],
+        ["a"],
+        ["a", "b"],
+      ]);
       assertEquals([a.health.viewHash, a.peers[1].tags], [b.health.viewHash, undefined]);
       assertEquals(warnings.length, 3);
       assertMatch(warnings.sort()[0], /^a: the sharder of b differs/);

@@ -16,16 +16,19 @@ function setUp(known: readonly KnownStorage[] = [], config = of("a", "b", "c")) 
     blocker: undefined as Promise<void> | undefined,
   };
   const failures: unknown[] = [];
-  const storages = new MemberStorages({
-    known,
-    remember: async (all) => {
-      disk.writes++;
-      await disk.blocker;
-      if (disk.fault !== undefined) throw disk.fault;
-      disk.records = all;
+  const storages = new MemberStorages(
+    {
+      known,
+      remember: async (all) => {
+        disk.writes++;
+        await disk.blocker;
+        if (disk.fault !== undefined) throw disk.fault;
+        disk.records = all;
+      },
+      failed: (error) => failures.push(error),
     },
-    failed: (error) => failures.push(error),
-  }, { config, configIndex: 1 });
+    { config, configIndex: 1 },
+  );
   return { disk, failures, storages };
 }
 

@@ -214,8 +214,8 @@ export class Group {
       return nodes.find((node) =>
         node.status.role === "leader" &&
         nodes.filter(({ status }) =>
-            status.term === node.status.term && (status.leader?.id ?? status.id) === node.id
-          ).length > among.length / 2
+          status.term === node.status.term && (status.leader?.id ?? status.id) === node.id
+        ).length > among.length / 2
       );
     });
   }

@@ -31,11 +31,10 @@ describe("RaftNode snapshots", () => {
     await group.time.value(leader.propose(line("more")));
     await group.agree([...lines, "more"], abc);
     const local = await group.time.value(node.snapshot());
-    assertEquals([local.index, local.config.learners, local.configIndex], [
-      index + 1,
-      ["d"],
-      configIndex,
-    ]);
+    assertEquals(
+      [local.index, local.config.learners, local.configIndex],
+      [index + 1, ["d"], configIndex],
+    );
     await group.close();
   });
 

@@ -275,9 +275,12 @@ describe("a Raft stream from a misbehaving peer", needs("net", "sys", "env", "re
 
   it("is rejected in the handshake for a wrong cluster, node or version", async () => {
     const { node, hostile, addr, refused, close } = await setUp();
-    const attempts = [{ cluster: "prod" }, { to: "c" }, { from: "b" }, {
-      versions: [7, 9] as const,
-    }];
+    const attempts = [
+      { cluster: "prod" },
+      { to: "c" },
+      { from: "b" },
+      { versions: [7, 9] as const },
+    ];
     for (let i = 0; i < attempts.length; i++) {
       const conn = await hostile.dial(addr);
       await conn.write(encodeHello({ ...HELLO, ...attempts[i] }));

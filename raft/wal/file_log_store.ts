@@ -366,9 +366,12 @@ export class FileLogStore implements LogStore {
       this.#cancelIdle = undefined;
       if (this.#failure !== undefined || this.#closing !== undefined) return;
       if (this.#appendedSinceTimer) this.#armIdle();
-      else {callGuarded(() =>
-          this.#step({ type: "idle" }), (error) =>
-          this.#break(error, this.#running!.disk));}
+      else {
+        callGuarded(
+          () => this.#step({ type: "idle" }),
+          (error) => this.#break(error, this.#running!.disk),
+        );
+      }
     });
   }
 

@@ -95,10 +95,10 @@ describe("FileLogStore", () => {
     await store.open();
     await store.close();
     for (
-      const [options, field] of [[{ nodeId: "b" }, "nodeId"], [
-        { cluster: "d" },
-        "cluster",
-      ]] as const
+      const [options, field] of [
+        [{ nodeId: "b" }, "nodeId"],
+        [{ cluster: "d" }, "cluster"],
+      ] as const
     ) {
       const error = await assertRejects(() => onDisk(disk, options).open(), ForeignStorageError);
       assertEquals(error.field, field);

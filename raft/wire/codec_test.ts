@@ -48,11 +48,14 @@ describe("raft frames", () => {
   });
 
   it("round-trip any append", async () => {
-    const entry = fc.record({
-      term: fc.nat(3),
-      kind: fc.constantFrom<Entry["kind"]>("command", "noop", "config"),
-      data: fc.uint8Array({ maxLength: 40 }),
-    }, { noNullPrototype: true });
+    const entry = fc.record(
+      {
+        term: fc.nat(3),
+        kind: fc.constantFrom<Entry["kind"]>("command", "noop", "config"),
+        data: fc.uint8Array({ maxLength: 40 }),
+      },
+      { noNullPrototype: true },
+    );
     await fc.assert(fc.property(fc.array(entry, { maxLength: 12 }), term, (steps, base) => {
       let before = Math.min(base, 2 ** 53 - 1 - 40);
       const prevTerm = before;

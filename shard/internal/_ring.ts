@@ -115,12 +115,11 @@ export class Ring extends RosterPlacement<RingPlacement> implements RingPlacemen
     return new Ring(
       this.#settings,
       roster,
-      updateLayout(this.#settings, { table: this.#table, slots: this.#slots }, {
-        free,
-        removed,
-        added,
-        addedCounts,
-      }),
+      updateLayout(
+        this.#settings,
+        { table: this.#table, slots: this.#slots },
+        { free, removed, added, addedCounts },
+      ),
     );
   }
 }

@@ -107,7 +107,7 @@ export class Application implements Workload {
         one !== process && one.sim.awake && !one.closing &&
         one.cluster.isReplica(partition as never) && !oneLags(one, process, partition) &&
         world.time.nowMs -
-              Math.max(one.healthySinceMs, one.data.get(partition)?.sinceMs ?? Infinity) >=
+            Math.max(one.healthySinceMs, one.data.get(partition)?.sinceMs ?? Infinity) >=
           STABLE_MS
       );
       if (other !== undefined) {

@@ -320,14 +320,10 @@ describe("explain()", () => {
       (_, i) => [0, "append", `${i},`, undefined, 4 * i, 4 * i + 1],
     );
     const text = (count: number) => Array.from({ length: count }, (_, i) => `${i},`).join("");
-    rows.push([1, "leaseRead", null, text(40), 200, 201], [
-      2,
-      "leaseRead",
-      null,
-      text(39),
-      202,
-      203,
-    ]);
+    rows.push(
+      [1, "leaseRead", null, text(40), 200, 201],
+      [2, "leaseRead", null, text(39), 202, 203],
+    );
     const { violations } = checkLinearizable(operationsOf(history(rows)));
     assertEquals(violations[0]!.operations.map(({ kind }) => kind), ["leaseRead", "leaseRead"]);
     assertEquals(violations[0]!.anyInitial, true);

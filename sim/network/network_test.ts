@@ -118,11 +118,10 @@ describe("Network with faults", () => {
     for (let i = 0; i < 3; i++) send(i);
     simulation.run(500_000);
     const { conditions } = network;
-    assertEquals([conditions.bursts(0), conditions.bursts(1), conditions.bursts(1)], [
-      false,
-      true,
-      false,
-    ]);
+    assertEquals(
+      [conditions.bursts(0), conditions.bursts(1), conditions.bursts(1)],
+      [false, true, false],
+    );
   });
 
   it("marks slots as affected until their network fault ends", () => {
@@ -132,9 +131,9 @@ describe("Network with faults", () => {
     assertEquals(network.conditions.touchedAt(1), 5000);
     end();
     simulation.run(9000);
-    assertEquals([network.conditions.touchedAt(0), network.conditions.touchedAt(1)], [
-      -Infinity,
-      5000,
-    ]);
+    assertEquals(
+      [network.conditions.touchedAt(0), network.conditions.touchedAt(1)],
+      [-Infinity, 5000],
+    );
   });
 });

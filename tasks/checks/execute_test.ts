@@ -12,10 +12,10 @@ import { Journal } from "./journal.ts";
 async function run(name: string, timeoutMs = 60_000) {
   using dir = temporaryDirectory();
   const logFile = `${dir.path}/log`;
-  const result = await execute({ name, lane: "realtime", timeoutMs }, {
-    machine: probeMachine(),
-    logFile,
-  });
+  const result = await execute(
+    { name, lane: "realtime", timeoutMs },
+    { machine: probeMachine(), logFile },
+  );
   return { ...result, log: readFileSync(logFile, "utf8") };
 }
 

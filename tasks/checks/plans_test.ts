@@ -135,11 +135,9 @@ describe("rotatingSample()", () => {
   it("moves with the seed, and repeats no item", () => {
     const sample = (count: number, seed: number) =>
       rotatingSample([..."abcde"], count, seed).join("");
-    assertEquals([sample(2, 0), sample(2, 1), sample(2, 9), sample(9, 1)], [
-      "ac",
-      "bd",
-      "eb",
-      "bcdea",
-    ]);
+    assertEquals(
+      [sample(2, 0), sample(2, 1), sample(2, 9), sample(9, 1)],
+      ["ac", "bd", "eb", "bcdea"],
+    );
   });
 });

@@ -67,11 +67,10 @@ describe("nextSlots()", () => {
         nextSlots({ waiting: [], running, cores: 2, slots: 2 }, share, max)
       );
     };
-    assertEquals([slots(4, 6), slots(6, 6), slots(2, 6), slots(1, 1)], [[5, 4, 3], [6, 6, 5], [
-      3,
-      2,
-      2,
-    ], [1, 1, 1]]);
+    assertEquals(
+      [slots(4, 6), slots(6, 6), slots(2, 6), slots(1, 1)],
+      [[5, 4, 3], [6, 6, 5], [3, 2, 2], [1, 1, 1]],
+    );
   });
 });
 

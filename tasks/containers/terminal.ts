@@ -31,8 +31,8 @@ shift 2
 docker-compose run --name once "$@"
 code=$?
 curl -sS -o /dev/null -X DELETE --unix-socket '${
-      socketOf(folder, "runner")
-    }' localhost/containers/once
+  socketOf(folder, "runner")
+}' localhost/containers/once
 exit $code
 `;
     writeFileSync(`${folder}/bin/docker`, docker, { mode: 0o755 });

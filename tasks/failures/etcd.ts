@@ -62,9 +62,11 @@ const FAILURES: Readonly<Record<string, (trial: Trial) => Promise<string>>> = {
   async "its leader is frozen, and wakes"({ etcd, members, all, witness }) {
     const frozen = await etcd.leader();
     const { endpoints } = etcd;
-    const first = await members.join("d", { weight: 0 }, {
-      endpoints: [endpoints[frozen]!, ...endpoints],
-    });
+    const first = await members.join(
+      "d",
+      { weight: 0 },
+      { endpoints: [endpoints[frozen]!, ...endpoints] },
+    );
     etcd.signal("SIGSTOP", frozen);
     await Promise.all([spreads([...all, first]), delay(LONG_MS)]);
     etcd.signal("SIGCONT");

@@ -141,10 +141,10 @@ async function killOneOfTwo(server: TestPostgres, killsController: boolean): Pro
   victim.signal("SIGKILL");
   const counts = await Promise.all(keys.map((key) => store.increment(key)));
   const tookMs = Math.round(performance.now() - killedMs);
-  assertEquals([new Set(counts.map(({ value }) => value)), survivor.health.ready], [
-    new Set([2]),
-    true,
-  ]);
+  assertEquals(
+    [new Set(counts.map(({ value }) => value)), survivor.health.ready],
+    [new Set([2]), true],
+  );
   assert(tookMs <= 2 * LEASE_MS, `the survivor took ${tookMs} ms`);
   await survivor.remove("victim");
   return `the survivor had written every key after ${tookMs} ms`;

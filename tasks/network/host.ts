@@ -66,11 +66,14 @@ export class Host {
     const holder = new Program(["unshare", "-n", "sh", "-c", "echo up; exec cat"]);
     await holder.writes("out", "up");
     const host = new Host(ip, holder.pid);
-    run(["ip", "-b", "-"], [
-      `link add v${holder.pid} up master net type veth peer name eth0 address ${
-        macOf(ip)
-      } netns ${holder.pid}`,
-    ]);
+    run(
+      ["ip", "-b", "-"],
+      [
+        `link add v${holder.pid} up master net type veth peer name eth0 address ${
+          macOf(ip)
+        } netns ${holder.pid}`,
+      ],
+    );
     if (delayMs > 0) host.#delay(delayMs, directory);
     host.#setPolicy("drop");
     host.#run("ip -b -", [
@@ -129,14 +132,17 @@ export class Host {
   #delay(delayMs: number, directory: string): void {
     const id = this.#pid;
     const socket = `${directory}/wire${id}`;
-    run(["ip", "-b", "-"], [
-      `link add w${id} up type bridge`,
-      `link set v${id} master w${id}`,
-      ...[[`near${id}`, `w${id}`], [`far${id}`, "net"]].flatMap(([tap, bridge]) => [
-        `tuntap add ${tap} mode tap`,
-        `link set ${tap} up txqueuelen 10000 master ${bridge}`,
-      ]),
-    ]);
+    run(
+      ["ip", "-b", "-"],
+      [
+        `link add w${id} up type bridge`,
+        `link set v${id} master w${id}`,
+        ...[[`near${id}`, `w${id}`], [`far${id}`, "net"]].flatMap(([tap, bridge]) => [
+          `tuntap add ${tap} mode tap`,
+          `link set ${tap} up txqueuelen 10000 master ${bridge}`,
+        ]),
+      ],
+    );
     run(["sysctl", "-qw", "net.unix.max_dgram_qlen=10000"]);
     execFileSync("vde_switch", ["--daemon", "--hub", "--tap", `near${id}`, "--sock", socket], {
       stdio: "ignore",

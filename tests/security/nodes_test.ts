@@ -96,10 +96,12 @@ describe("a RaftNode with a secret", () => {
 describe("malformed secrets", () => {
   it("are rejected without being shown", async () => {
     for (
-      const options of [{ secret: "" }, { secret: "hush\nhush" }, { acceptedSecrets: ["hush"] }, {
-        secret: "hush",
-        acceptedSecrets: [""],
-      }]
+      const options of [
+        { secret: "" },
+        { secret: "hush\nhush" },
+        { acceptedSecrets: ["hush"] },
+        { secret: "hush", acceptedSecrets: [""] },
+      ]
     ) {
       const errors = [
         assertThrows(

@@ -28,20 +28,21 @@ export async function startProxy(
   const [open, ...guarded] = await freePorts(name === "nginx" ? 3 : 2) as [number, ...number[]];
   const file = `${dir}/${name}.conf`;
   // With a slash after its host, `proxy_pass` decodes and normalizes the path.
-  const nginx = (excluded?: number) =>
-    `daemon off; user ${userInfo().username}; pid ${dir}/pid; events {}
+  const nginx = (
+    excluded?: number,
+  ) => `daemon off; user ${userInfo().username}; pid ${dir}/pid; events {}
 http {
   access_log off; gzip on;
   ${
-      ["client_body", "proxy", "fastcgi", "uwsgi", "scgi"].map((kind) =>
-        `${kind}_temp_path ${dir}/${kind};`
-      ).join(" ")
-    }
+    ["client_body", "proxy", "fastcgi", "uwsgi", "scgi"].map((kind) =>
+      `${kind}_temp_path ${dir}/${kind};`
+    ).join(" ")
+  }
   upstream app { ${
-      backends.filter((_, at) => at !== excluded).map((port) => `server 127.0.0.1:${port};`).join(
-        " ",
-      )
-    } }
+    backends.filter((_, at) => at !== excluded).map((port) => `server 127.0.0.1:${port};`).join(
+      " ",
+    )
+  } }
   server { listen 127.0.0.1:${open}; location / { proxy_pass http://app; } }
   server { listen 127.0.0.1:${guarded[0]}; ${rules} location / { proxy_pass http://app; } }
   server { listen 127.0.0.1:${guarded[1]}; ${rules} location / { proxy_pass http://app/; } }

@@ -183,9 +183,10 @@ export class Soak implements AsyncDisposable {
     const text = kind === "leaseRead" ? null : `${++this.#writes} `;
     const recording = this.#recorder.invoke(client, kind, key, text, performance.now());
     try {
-      const result = await (text === null
-        ? one.call("get", key)
-        : one.call(kind === "write" ? "set" : "append", key, text));
+      const result =
+        await (text === null
+          ? one.call("get", key)
+          : one.call(kind === "write" ? "set" : "append", key, text));
       recording.ok(performance.now(), result ?? null);
       this.completed++;
     } catch (error) {

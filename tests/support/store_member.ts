@@ -83,12 +83,14 @@ export const member = {
     if (isMounted) {
       cluster = await mounted({ ...options, advertiseAddr: addrOf(port) }, port);
       await cluster.start(seeds.map(addrOf), { signal });
-    } else {cluster = await Cluster.join({
+    } else {
+      cluster = await Cluster.join({
         ...options,
         listen: addrOf(port),
         ...seeds.length > 0 && { seeds: seeds.map(addrOf) },
         signal,
-      });}
+      });
+    }
     cluster.addEventListener("partitionLost", ({ detail }) => lost.push(detail.partition));
   },
   /** Waits until `count` members are live and lead their shares, and no replica is missing. */
@@ -98,7 +100,7 @@ export const member = {
       partitions.every(({ adding }) => adding === undefined) &&
       members.every((one) =>
         partitions.filter(({ leader }) => leader === one).length >=
-          Math.floor(partitions.length / count)
+        Math.floor(partitions.length / count)
       );
     for (const untilMs = performance.now() + withinMs; !isSettled(cluster); await setTimeout(50)) {
       if (performance.now() > untilMs) throw new Error(`not settled: ${cluster.health.reasons}`);

@@ -47,19 +47,17 @@ Cluster.join = async (options = {}) => {
   // The member's own handlers must stay on the host's transport.
   const dial: Transport["dial"] = (...args) => host.transport.dial(...args);
   const transport = { dial, serve() {}, close() {} } as unknown as SimulatedHost["transport"];
-  const client = await virtualClient({ ...host, transport }, {
-    cluster: clusterName,
-    hash: state.hash,
-    agreed: true,
-    current: true,
-    view,
-  }, {
-    endpoints: [host.addr],
-    discover: false,
-    timeoutMs: CALL_TIMEOUT_MS,
-    secret: secret || undefined,
-    logger,
-  });
+  const client = await virtualClient(
+    { ...host, transport },
+    { cluster: clusterName, hash: state.hash, agreed: true, current: true, view },
+    {
+      endpoints: [host.addr],
+      discover: false,
+      timeoutMs: CALL_TIMEOUT_MS,
+      secret: secret || undefined,
+      logger,
+    },
+  );
   beside.set(member, client);
   defineClientInternals(member, (action) => clientInternalsOf(client, action)!);
   return member;

@@ -40,11 +40,10 @@ async function echo(
 
 describe("direct streams", needs("net", "read"), () => {
   it("share their port with HTTP/2, and fall back to it", async () => {
-    assertEquals([
-      await echo({}),
-      await echo({ lowLatency: false }),
-      await echo({ hasDirect: false }),
-    ], ["direct", "http2", "http2"]);
+    assertEquals(
+      [await echo({}), await echo({ lowLatency: false }), await echo({ hasDirect: false })],
+      ["direct", "http2", "http2"],
+    );
   });
 
   it("fall back behind a silent proxy whose dial was given up, but wait for a paused member", async () => {

@@ -51,10 +51,10 @@ export class SocketConn implements ConsumableConn {
    */
   useRecords(monitor?: LivenessMonitor): void {
     this.#bare = BareSocket.of(this.#socket, this.#onRead, this.#onDrain);
-    this.#records = new RecordReader({
-      data: (bytes) => this.#inbox.push(bytes),
-      control: () => this.#acknowledge(),
-    }, { copies: this.#bare !== undefined });
+    this.#records = new RecordReader(
+      { data: (bytes) => this.#inbox.push(bytes), control: () => this.#acknowledge() },
+      { copies: this.#bare !== undefined },
+    );
     if (monitor === undefined) this.#ack = new DelayedAck();
     this.#watch = monitor?.watch(this.remoteAddr, {
       ping: () => void (this.#socket.writable && this.#send(PING)),

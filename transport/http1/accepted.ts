@@ -72,13 +72,16 @@ export class Accepted {
 
   #openResponse(): Response {
     const sequence = this.#sequence;
-    const body = new ReadableStream<Uint8Array>({
-      start: (controller) => void (this.#body = controller),
-      cancel: (reason) => {
-        if (sequence === this.#sequence) this.#body = undefined;
-        this.conn.disconnect(reason);
+    const body = new ReadableStream<Uint8Array>(
+      {
+        start: (controller) => void (this.#body = controller),
+        cancel: (reason) => {
+          if (sequence === this.#sequence) this.#body = undefined;
+          this.conn.disconnect(reason);
+        },
       },
-    }, { highWaterMark: MAX_QUEUED_BYTES, size: (chunk) => chunk.length });
+      { highWaterMark: MAX_QUEUED_BYTES, size: (chunk) => chunk.length },
+    );
     this.#send(Uint8Array.of(PADDING)); // Bun sends the headers with the first byte
     // These keep `etag()`, `compress()` and nginx from waiting for the end of the body.
     const headers = {

@@ -7,13 +7,16 @@ import { MAX_QUEUED_BYTES } from "./protocol.ts";
 /** A downloader whose first response is due to roll over. */
 function due() {
   const requests = [], seen = [];
-  const downloader = new Downloader({ cancel() {} }, {
-    id: "id",
-    timeoutMs: 1,
-    post: (request) => (requests.push(request), { cancel() {} }),
-    onData: ([byte]) => byte > 0 && seen.push(byte),
-    onEnd: () => seen.push("end"),
-  });
+  const downloader = new Downloader(
+    { cancel() {} },
+    {
+      id: "id",
+      timeoutMs: 1,
+      post: (request) => (requests.push(request), { cancel() {} }),
+      onData: ([byte]) => byte > 0 && seen.push(byte),
+      onEnd: () => seen.push("end"),
+    },
+  );
   const pad = () => {
     for (let i = 0; i < ROLLOVER_CHUNKS; i++) downloader.receive(Uint8Array.of(0));
   };

@@ -187,13 +187,16 @@ describe("the transport behind middleware", needs("net"), () => {
       const opened = await post(OPEN_PATH);
       const upload = (offset, id = opened.headers.get(ID_HEADER)) =>
         statusOf(UPLOAD_PATH, { [ID_HEADER]: id, [OFFSET_HEADER]: offset }, "\0");
-      assertEquals([
-        await upload("1"),
-        await upload("-1"),
-        await upload("x"),
-        await upload("0", "other"),
-        await upload("0"),
-      ], [400, 400, 400, 410, 200]);
+      assertEquals(
+        [
+          await upload("1"),
+          await upload("-1"),
+          await upload("x"),
+          await upload("0", "other"),
+          await upload("0"),
+        ],
+        [400, 400, 400, 410, 200],
+      );
       await opened.body.cancel();
     }));
 });

@@ -54,12 +54,15 @@ describe("UploadPlan", () => {
       plan.recordFailure({ length }, nowMs);
       return plan.next(Infinity, nowMs).length;
     };
-    assertEquals([
-      limitAfter(4_096, 0),
-      limitAfter(4_096, 500),
-      limitAfter(9_000, 1_000),
-      limitAfter(300, 1_001),
-    ], [MAX_UPLOAD_BYTES, MAX_UPLOAD_BYTES, 4_500, 256]);
+    assertEquals(
+      [
+        limitAfter(4_096, 0),
+        limitAfter(4_096, 500),
+        limitAfter(9_000, 1_000),
+        limitAfter(300, 1_001),
+      ],
+      [MAX_UPLOAD_BYTES, MAX_UPLOAD_BYTES, 4_500, 256],
+    );
     assertEquals(plan.next(Infinity, 61_001).length, MAX_UPLOAD_BYTES);
   });
 

@@ -56,23 +56,26 @@ export class FetchConn implements Conn {
     this.#options = options;
     this.remoteAddr = options.remoteAddr;
     this.#inbox = new Inbox({ onTaken: () => this.#taken?.() });
-    this.response = new ReadableStream<Uint8Array>({
-      start: (controller) => {
-        this.#controller = controller;
-        if (options.preamble !== undefined) controller.enqueue(options.preamble);
+    this.response = new ReadableStream<Uint8Array>(
+      {
+        start: (controller) => {
+          this.#controller = controller;
+          if (options.preamble !== undefined) controller.enqueue(options.preamble);
+        },
+        pull: () => {
+          this.#drained?.resolve();
+          this.#drained = undefined;
+        },
+        cancel: () => {
+          // After a complete response a server may stop the request with NO_ERROR (RFC 9113 §8.1), as
+          // ckit does. The response remains valid.
+          if (options.reset === undefined) return this.#lost();
+          this.#peerStoppedReading = true;
+          this.#failWriter();
+        },
       },
-      pull: () => {
-        this.#drained?.resolve();
-        this.#drained = undefined;
-      },
-      cancel: () => {
-        // After a complete response a server may stop the request with NO_ERROR (RFC 9113 §8.1), as
-        // ckit does. The response remains valid.
-        if (options.reset === undefined) return this.#lost();
-        this.#peerStoppedReading = true;
-        this.#failWriter();
-      },
-    }, { highWaterMark: WRITE_AHEAD_BYTES, size: (chunk) => chunk?.byteLength ?? 0 });
+      { highWaterMark: WRITE_AHEAD_BYTES, size: (chunk) => chunk?.byteLength ?? 0 },
+    );
     if (body !== undefined) this.receive(body);
   }
 

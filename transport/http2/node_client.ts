@@ -199,13 +199,16 @@ class NodeLink implements Link {
   }
 
   #request(path: string): ClientHttp2Stream {
-    return this.#h2.request({
-      ":method": "POST",
-      // node:http2 on its own leaves out the brackets of IPv6.
-      ":authority": this.#address,
-      ":path": path,
-      "content-type": CONTENT_TYPE,
-    }, { endStream: false });
+    return this.#h2.request(
+      {
+        ":method": "POST",
+        // node:http2 on its own leaves out the brackets of IPv6.
+        ":authority": this.#address,
+        ":path": path,
+        "content-type": CONTENT_TYPE,
+      },
+      { endStream: false },
+    );
   }
 }
 

@@ -30,8 +30,9 @@ export function socketMonitor(tls: ClientTlsOptions | undefined): LivenessMonito
   const checks = new SocketChecks(BACKGROUND_CLOCK);
   return new LivenessMonitor(BACKGROUND_CLOCK, async (peer, signal) => {
     try {
-      const connect = await (await loadModule("transport/conn/connector", () =>
-        import("../conn/connector.ts"))).connectorFor(tls);
+      const connect =
+        await (await loadModule("transport/conn/connector", () => import("../conn/connector.ts")))
+          .connectorFor(tls);
       signal.throwIfAborted();
       return await checks.run(connect(peer, currentCredentials(tls)), peer, signal);
     } catch {

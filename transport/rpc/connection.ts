@@ -264,9 +264,11 @@ export class Connection {
       // A reset is the only way to tell the sender of a one-way message.
       if (id === 0) this.close(error);
       else this.#take(id)?.reject(error);
-    } else {this.#take(id)?.reject(
+    } else {
+      this.#take(id)?.reject(
         new FailedResponseError(`${this.#peer} could not handle ${name}`),
-      );}
+      );
+    }
   };
 
   #tick(): void {

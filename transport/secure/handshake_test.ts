@@ -91,10 +91,11 @@ describe("the Noise handshake", () => {
     await using peers = pair();
     const best = CIPHERS.at(-1)!;
     for (
-      const [flags, cipher] of [[0, "AESGCM"], [1, "Deno" in globalThis ? best : "AESGCM"], [
-        3,
-        best,
-      ]] as const
+      const [flags, cipher] of [
+        [0, "AESGCM"],
+        [1, "Deno" in globalThis ? best : "AESGCM"],
+        [3, best],
+      ] as const
     ) {
       const stream = new HandshakeStream(await peers.raw.dial("b:1")), offer = newOffer();
       await stream.conn.write(Uint8Array.of(SECRET, ...offer));

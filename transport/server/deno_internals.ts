@@ -59,10 +59,13 @@ export function streamed(
 ): Response {
   const bytes = typeof source === "string" ? new TextEncoder().encode(source) : source;
   let at = 0;
-  const body = new ReadableStream({
-    pull: (sink) =>
-      at < bytes.length ? sink.enqueue(bytes.subarray(at, at += CHUNK_BYTES)) : sink.close(),
-  }, { highWaterMark: 0 });
+  const body = new ReadableStream(
+    {
+      pull: (sink) =>
+        at < bytes.length ? sink.enqueue(bytes.subarray(at, at += CHUNK_BYTES)) : sink.close(),
+    },
+    { highWaterMark: 0 },
+  );
   const copy = new Native(body, response);
   copy.headers.set("content-length", `${bytes.length}`);
   return copy;

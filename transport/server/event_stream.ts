@@ -33,11 +33,14 @@ export class EventStream {
     this.reconnects = request.method === "GET" && !response.headers.has("content-length");
     this.#source = response.body!.getReader();
     this.#open = open;
-    this.body = new ReadableStream({
-      start: (sink) => void (this.#sink = sink),
-      pull: (sink) => this.#pull(sink),
-      cancel: (reason) => (this.#finish(), this.#source.cancel(reason)),
-    }, { highWaterMark: 0 });
+    this.body = new ReadableStream(
+      {
+        start: (sink) => void (this.#sink = sink),
+        pull: (sink) => this.#pull(sink),
+        cancel: (reason) => (this.#finish(), this.#source.cancel(reason)),
+      },
+      { highWaterMark: 0 },
+    );
   }
 
   /** The client reads a clean end, and the handler sees a disconnect. */

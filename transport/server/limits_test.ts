@@ -29,8 +29,10 @@ for (const scheme of ["http", "https"]) {
         let received = "";
         const to = { host: "127.0.0.1", port, rejectUnauthorized: false };
         const socket = (scheme === "http" ? connect : connectTls)(to, () => socket[method](text));
-        socket.on("data", (bytes) => received += bytes).on("error", () => {}).on("close", () =>
-          resolve(received));
+        socket.on("data", (bytes) => received += bytes).on("error", () => {}).on(
+          "close",
+          () => resolve(received),
+        );
       });
 
     it("reports the scheme in the request's URL", SLOW, async () => {

@@ -121,11 +121,12 @@ export async function listenRelayed(
       inside.destroy();
     });
   };
-  const accept = member === undefined
-    ? relay
-    : (socket: Socket) =>
-      sniff(socket, (protocol) =>
-        protocol === "direct" ? member.onDirect(socket) : relay(socket, protocol === "http2"));
+  const accept = member === undefined ? relay : (socket: Socket) =>
+    sniff(
+      socket,
+      (protocol) =>
+        protocol === "direct" ? member.onDirect(socket) : relay(socket, protocol === "http2"),
+    );
   const server = options.tls === undefined
     ? createServer(accept)
     : await tlsServer(options.tls, accept);

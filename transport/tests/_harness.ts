@@ -55,9 +55,10 @@ export class RawClient {
     path: string,
     headers: Record<string, string> = { "content-type": CKIT },
   ): ClientHttp2Stream {
-    const stream = this.session.request({ ":method": "POST", ":path": path, ...headers }, {
-      endStream: false,
-    });
+    const stream = this.session.request(
+      { ":method": "POST", ":path": path, ...headers },
+      { endStream: false },
+    );
     stream.on("error", () => {});
     return stream;
   }

@@ -168,11 +168,10 @@ for (const [name, listenOn] of Object.entries(servers)) {
     it("accepts any method", () =>
       serving(listenOn, async ({ client }) => {
         for (const method of ["GET", "PUT"]) {
-          const stream = client.session.request({
-            ":method": method,
-            ":path": MESSAGE,
-            "content-type": CKIT,
-          }, { endStream: true });
+          const stream = client.session.request(
+            { ":method": method, ":path": MESSAGE, "content-type": CKIT },
+            { endStream: true },
+          );
           assertEquals((await readResponse(stream)).status, 200);
         }
       }));

@@ -106,15 +106,16 @@ export function acceptOnBun(
  * @param yours Settings for all sockets, and the handlers of your own.
  */
 export function websocket<H extends object>(yours?: H): H & { message(...of: unknown[]): void } {
-  const shared = (
-    name: string,
-    ours?: (listener: SocketListener, ...of: Parameters<Handler>) => void,
-  ): Handler =>
-  (socket, ...rest) => {
-    const listener = socket.data?.[LISTENER];
-    if (listener !== undefined) return ours?.(listener, socket, ...rest);
-    return (yours as Record<string, Handler> | undefined)?.[name]?.(socket, ...rest);
-  };
+  const shared =
+    (
+      name: string,
+      ours?: (listener: SocketListener, ...of: Parameters<Handler>) => void,
+    ): Handler =>
+    (socket, ...rest) => {
+      const listener = socket.data?.[LISTENER];
+      if (listener !== undefined) return ours?.(listener, socket, ...rest);
+      return (yours as Record<string, Handler> | undefined)?.[name]?.(socket, ...rest);
+    };
   return {
     // Beyond it Bun drops messages; a gateway closes a slow client before.
     backpressureLimit: 128 * 1024 * 1024,

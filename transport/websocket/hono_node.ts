@@ -16,13 +16,16 @@ import type { ForeignUpgrade, WsSocket } from "./node.ts";
  * the application may have another copy of the package, as it does if it uses `require()`. A missing
  * symbol therefore finds the one with the same description.
  */
-const ANY_COPY: object = /* @__PURE__ */ new Proxy({}, {
-  get(target, key, env) {
-    const twin = typeof key === "symbol" && key.description !== undefined &&
-      Object.getOwnPropertySymbols(env).find((one) => one.description === key.description);
-    return twin ? env[twin] : Reflect.get(target, key, env);
+const ANY_COPY: object = /* @__PURE__ */ new Proxy(
+  {},
+  {
+    get(target, key, env) {
+      const twin = typeof key === "symbol" && key.description !== undefined &&
+        Object.getOwnPropertySymbols(env).find((one) => one.description === key.description);
+      return twin ? env[twin] : Reflect.get(target, key, env);
+    },
   },
-});
+);
 
 /** Begins Hono's side of one upgrade request. It writes nothing to the socket. */
 export function honoUpgrade(incoming: IncomingMessage, socket: Socket): ForeignUpgrade {

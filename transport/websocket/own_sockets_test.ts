@@ -124,10 +124,10 @@ describe(
     it("name the option that Bun needs", { skip: !IS_BUN }, async () => {
       const { fetch, websocket, closed } = await application();
       await using server = await listen({ fetch });
-      assertEquals([await echo(server, "/yours"), await echo(server, "/ours")], [
-        "refused",
-        "ours hello",
-      ]);
+      assertEquals(
+        [await echo(server, "/yours"), await echo(server, "/ours")],
+        ["refused", "ours hello"],
+      );
       assertMatch(await closed, /listen\(\).*'websocket'/);
       await assertRejects(() => listen({ fetch, websocket, tls: {} }), TypeError, "node-server");
     });

@@ -37,10 +37,13 @@ describe("grants", () => {
   });
 
   it("ignore what is no grant", () => {
-    const odd = [null, 1, { session: "2", share: 1 }, { session: 2, share: 0 }, {
-      session: 2,
-      share: 0.5,
-    }];
+    const odd = [
+      null,
+      1,
+      { session: "2", share: 1 },
+      { session: 2, share: 0 },
+      { session: 2, share: 0.5 },
+    ];
     for (const stored of [undefined, "x", {}, odd]) assertEquals(currentGrants(stored, view), []);
   });
 });

@@ -233,12 +233,15 @@ describe("the operation count", () => {
   it("writes only to open a window or to add hits", () => {
     const writes = (old, name, hits) =>
       evaluateCount(operation("count", "k", name, hits, windowMs), old, 6_000).writes.length;
-    assertEquals([
-      writes(ABSENT, "[16000,true]", 0),
-      writes(open, "[15000,false]", 1),
-      writes(open, "[15000,false]", 0),
-      writes(open, "[14000,false]", 1),
-    ], [1, 1, 0, 0]);
+    assertEquals(
+      [
+        writes(ABSENT, "[16000,true]", 0),
+        writes(open, "[15000,false]", 1),
+        writes(open, "[15000,false]", 0),
+        writes(open, "[14000,false]", 1),
+      ],
+      [1, 1, 0, 0],
+    );
     const endless = operation("count", "k", "[1,true]", 1, 0);
     assertEquals(evaluateCount(endless, ABSENT, 0).result, null);
   });

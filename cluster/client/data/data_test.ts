@@ -250,20 +250,19 @@ describe("a client with the secret", needs("net", "env", "sys"), () => {
     });
     const results = Promise.all(["absent", "url"].map((id) => tasks.result(id, { key })));
     await assertRejects(() => tasks.result("url", { key, signal: AbortSignal.timeout(20) }));
-    assertEquals([await tasks.isPaused(), await queue(b, "controls").isPaused(), seen], [
-      true,
-      true,
-      [],
-    ]);
+    assertEquals(
+      [await tasks.isPaused(), await queue(b, "controls").isPaused(), seen],
+      [true, true, []],
+    );
     await tasks.resume();
     assertEquals(await results, [undefined, "a:b"]);
     const { cause } = await assertRejects(() => tasks.result("bad", { key }), RangeError, "outer");
     const failed = await Array.fromAsync(tasks.failed(), ({ failure }) => failure.cause);
     assertEquals([cause, ...failed], [{ status: 429 }, { status: 429 }]);
-    assertEquals([await tasks.retry("bad"), await tasks.remove("throttled", { key })], [
-      true,
-      true,
-    ]);
+    assertEquals(
+      [await tasks.retry("bad"), await tasks.remove("throttled", { key })],
+      [true, true],
+    );
     assertEquals(await tasks.stats(), { waiting: 1, delayed: 0, active: 0, failed: 0 });
     assertEquals(seen, ["urgent", "absent", "url", "bad"]);
   });
@@ -309,8 +308,8 @@ describe("a client with the secret", needs("net", "env", "sys"), () => {
     const env = { ...process.env, HTTP_PROXY: url, http_proxy: url, NO_PROXY: "", no_proxy: "" };
     const code = `import(${JSON.stringify(import.meta.resolve("../mod.ts"))})
       .then(({ createClient }) => createClient(${
-      JSON.stringify({ endpoints: [a.self.addr], secret })
-    }))
+        JSON.stringify({ endpoints: [a.self.addr], secret })
+      }))
       .then((client) => client.store("proxied").set("key", 1).finally(client.close))`;
     await promisify(execFile)(process.execPath, ["Deno" in globalThis ? "eval" : "-e", code], {
       env,
@@ -350,10 +349,10 @@ describe("a client with the secret", needs("net", "env", "sys"), () => {
       const brief = await clientAt(a.self.addr);
       await Promise.all([write(brief), brief.close()]);
     }
-    assertEquals([await a.store("last").get("key"), (await queue(a, "last").stats()).waiting], [
-      2,
-      1,
-    ]);
+    assertEquals(
+      [await a.store("last").get("key"), (await queue(a, "last").stats()).waiting],
+      [2, 1],
+    );
   });
 
   it("declares its policies in a new cluster, for the queues that have none", async () => {

@@ -109,8 +109,10 @@ describe("a client's calls", () => {
       const store = script.store("s"), value = "x".repeat(4_000 + i);
       await (i % 2 === 0 ? store.set("key", value) : store.update("key", () => value));
     }
-    const records =
-      () => [runtimeOf(a).data.replica(0).followers.writeOrder.size, usageOf(a).deduplicationBytes];
+    const records = () => [
+      runtimeOf(a).data.replica(0).followers.writeOrder.size,
+      usageOf(a).deduplicationBytes,
+    ];
     await world.advance(295_000);
     assertEquals(records(), [20, 20 * 64]);
     await world.advance(40_000);

@@ -53,18 +53,17 @@ function sessionAt(routes, options) {
     });
     return near;
   }
-  const session = new Session({ settings, cache, scopes: new Scopes(cache) }, {
-    dial,
-    clock,
-    wallMs: () => clock.now(),
-    random: () => 0,
-  }, {
-    supported: {},
-    detectsFreezes: true,
-    restore: (link) => policies.restore(link),
-    staysConnected: () => policies.hasServices,
-    ...options,
-  });
+  const session = new Session(
+    { settings, cache, scopes: new Scopes(cache) },
+    { dial, clock, wallMs: () => clock.now(), random: () => 0 },
+    {
+      supported: {},
+      detectsFreezes: true,
+      restore: (link) => policies.restore(link),
+      staysConnected: () => policies.hasServices,
+      ...options,
+    },
+  );
   const order = new ClientOrder("client"), policies = new ClientPolicies(session, order);
   return {
     clock,

@@ -21,12 +21,11 @@ async function setUp(timeoutMs) {
     now: () => host.clock.now() + blockedMs,
     setTimer: (...args) => host.clock.setTimer(...args),
   };
-  const client = await virtualClient({ ...host, clock }, { cluster, hash: "xxh64", view }, {
-    endpoints: [member.self.addr],
-    discover: false,
-    secret,
-    timeoutMs,
-  });
+  const client = await virtualClient(
+    { ...host, clock },
+    { cluster, hash: "xxh64", view },
+    { endpoints: [member.self.addr], discover: false, secret, timeoutMs },
+  );
   /** Takes the turn of an update whose function is slow. */
   const reserve = (forMs) =>
     host.during(

@@ -234,7 +234,7 @@ export class ControllerTerm {
     // A peer that has crashed too keeps its session for a moment, and must not count as a holder.
     const isOverdue = ({ session, leaseMs = this.#leaseMs }: MemberRecord) =>
       nowMs - (this.#sessions.lastContactMs(session!.number) ?? nowMs) >
-        intervalOf(leaseMs, "overdueMs");
+      intervalOf(leaseMs, "overdueMs");
     if (liveHoldersBeside(state, known).some(isOverdue)) return { type: "wait" };
     const detail = replacementObstacle(state, known, requester.profile);
     return detail === undefined ? undefined : { type: "refused", reason: "otherSettings", detail };

@@ -53,10 +53,9 @@ describe("the log index of the last new store", () => {
   });
 
   it("is 0 without a store, or if a database has the data", () => {
-    assertEquals([indexOf([]), indexOf([undefined]), indexOf([1_230], { persistence: {} })], [
-      0,
-      0,
-      0,
-    ]);
+    assertEquals(
+      [indexOf([]), indexOf([undefined]), indexOf([1_230], { persistence: {} })],
+      [0, 0, 0],
+    );
   });
 });

@@ -138,10 +138,10 @@ export function etcd(options: EtcdOptions = {}): Coordination {
         "cluster/coordination/etcd/mod",
         () => import("./mod.ts"),
       );
-      const disk = dir === undefined
-        ? undefined
-        : await loadModule("cluster/coordination/storage/disk_storage", () =>
-          import("../storage/disk_storage.ts"));
+      const disk = dir === undefined ? undefined : await loadModule(
+        "cluster/coordination/storage/disk_storage",
+        () => import("../storage/disk_storage.ts"),
+      );
       return (strategyOptions) => {
         const { name, isUnnamed = false, clusterName, logger } = strategyOptions;
         return new ExternalStrategy({

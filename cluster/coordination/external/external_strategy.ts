@@ -104,9 +104,11 @@ export class ExternalStrategy extends SessionStrategy implements Strategy {
       // A member of 0.9.0 looks like its record, until its predecessor's session has expired.
       graceMs: timing.recoveryMs,
       ask: async (addr) => {
-        const response = await rpc.request(addr, { type: "position" }, {
-          timeoutMs: timing.responseMs,
-        });
+        const response = await rpc.request(
+          addr,
+          { type: "position" },
+          { timeoutMs: timing.responseMs },
+        );
         return oldPeerAt(election.newestState, addr, response as PositionResponse);
       },
       refuse: (error) => this.sessions.refuse(error),

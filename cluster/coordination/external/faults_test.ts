@@ -184,9 +184,10 @@ for (const { strategy, needs, start, optionsOf, pinned, drop, copy } of SERVICES
         });
         await copy(server, place, `${place}copy`);
         await members.logged(/^staging: stepping down/);
-        assertEquals([a, staging].map((one) => one.members.map(({ name }) => name)), [["a"], [
-          "staging",
-        ]]);
+        assertEquals([a, staging].map((one) => one.members.map(({ name }) => name)), [
+          ["a"],
+          ["staging"],
+        ]);
         await staging.close({ signal: AbortSignal.abort() }).catch(() => {});
       },
     );

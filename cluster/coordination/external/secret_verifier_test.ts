@@ -18,11 +18,10 @@ describe("the verifier of a secret", () => {
   it("matches any accepted secret, and is written for the primary one", async () => {
     assertEquals((await check(["old", "new"], OLD)).own, OLD);
     const { matches, own } = await check(["new", "old"], OLD);
-    assertEquals([
-      matches,
-      (await check(["new"], own)).matches,
-      (await check(["old"], own)).matches,
-    ], [true, true, false]);
+    assertEquals(
+      [matches, (await check(["new"], own)).matches, (await check(["old"], own)).matches],
+      [true, true, false],
+    );
     assertNotEquals((await check(["new"])).own, own);
   });
 

@@ -38,14 +38,16 @@ describe("a member whose reads of etcd time out", needsEtcd(), () => {
     await using members = new Members({ endpoints }, intercepted);
     const faults = [() => new Promise(() => {}), timedOut];
     const { state } = keysOf("/original", members.clusterName);
-    const a = await members.join("a", { partitions: 2 }, {
-      intercept: (key) => key === state ? faults.shift()?.() : undefined,
-    });
+    const a = await members.join(
+      "a",
+      { partitions: 2 },
+      { intercept: (key) => key === state ? faults.shift()?.() : undefined },
+    );
     const { strategy } = engineInternalsOf(a, "look").running("look");
-    assertEquals([await strategy.checkState(60_000, new AbortController().signal), faults], [
-      "stored",
-      [],
-    ]);
+    assertEquals(
+      [await strategy.checkState(60_000, new AbortController().signal), faults],
+      ["stored", []],
+    );
   });
 
   for (const how of ["fail", "hang"]) {

@@ -34,10 +34,13 @@ async function survey(response, options = {}, requests = []) {
 describe("a candidate's survey of its peers", () => {
   it("takes the state of a peer that proves its database, or is exempt", async () => {
     const requests = [];
-    assertEquals([
-      await survey({ proof: "fresh" }, {}, requests),
-      await survey({}, { isMember: true }, requests),
-    ], [5, 5]);
+    assertEquals(
+      [
+        await survey({ proof: "fresh" }, {}, requests),
+        await survey({}, { isMember: true }, requests),
+      ],
+      [5, 5],
+    );
     assertEquals([requests[0].peer, requests[2].peer], [undefined, peer.id]);
   });
 
@@ -71,15 +74,21 @@ describe("a candidate's survey of its peers", () => {
         [110, slow, "starts"],
         [120, slow, "starts"],
       ],
-      ["stops waiting once the member proves its database", [0, other, "refused"], [
-        1,
-        same,
-        "starts",
-      ], [2, silent, "starts"]],
-      ["stops waiting once another process has the address", [0, slow, "waits"], [1, {
-        ...slow,
-        hasJoined: false,
-      }, "starts"], [2, { ...slow, cluster: "unrelated" }, "starts"]],
+      [
+        "stops waiting once the member proves its database",
+        [0, other, "refused"],
+        [1, same, "starts"],
+        [2, silent, "starts"],
+      ],
+      [
+        "stops waiting once another process has the address",
+        [0, slow, "waits"],
+        [1, {
+          ...slow,
+          hasJoined: false,
+        }, "starts"],
+        [2, { ...slow, cluster: "unrelated" }, "starts"],
+      ],
     ]
   ) {
     it(name, async () => {

@@ -94,10 +94,10 @@ for (const thread of [false, true]) {
         for (const name of "abc") crash(name);
         outcomes.push(outcomesOf({ paused: () => end(b), running: () => end(c) }));
         await advance(500);
-        assertEquals(outcomes, [{ begun: "resolved" }, {
-          paused: "resolved",
-          running: "resolved",
-        }]);
+        assertEquals(outcomes, [
+          { begun: "resolved" },
+          { paused: "resolved", running: "resolved" },
+        ]);
       });
     }
 

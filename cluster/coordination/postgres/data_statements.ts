@@ -143,8 +143,8 @@ export class DataStatements {
       `(SELECT id, key FROM ${this.#table} WHERE id >= ${from} ORDER BY id LIMIT 1)`;
     return [USE_INDEX, [`WITH RECURSIVE head AS (${first("''")} UNION ALL
         SELECT later.* FROM head, LATERAL ${
-      first(`left(head.id, ${CLUSTER_LENGTH}) || '0'`)
-    } AS later)
+          first(`left(head.id, ${CLUSTER_LENGTH}) || '0'`)
+        } AS later)
       SELECT key FROM head LIMIT ${PAGE_ROWS}`]];
   }
 
@@ -286,17 +286,17 @@ function writeStatement(table: string): string {
   const isWon = `${HEAD_ID} = ANY(ARRAY(TABLE won))`;
   return `WITH head AS (SELECT ctid, id, revision FROM ${table} WHERE id = ANY($2::text[]) FOR NO KEY UPDATE),
     won AS (UPDATE ${table} SET id = coalesce(${
-    tipId("position + 1")
-  }, id), position = position + 1,
+      tipId("position + 1")
+    }, id), position = position + 1,
         revision = $1, value = (SELECT ${lines(4)})[array_position($2::text[], ${HEAD_ID})]
       WHERE ctid = ANY(ARRAY(SELECT CASE WHEN revision IS NULL THEN ${
-    tipQuery(table, "ctid")
-  } ELSE ctid END FROM head))
+        tipQuery(table, "ctid")
+      } ELSE ctid END FROM head))
         AND concat_ws(':', ${HEAD_ID}, epoch, revision) = ANY($3::text[]) RETURNING ${HEAD_ID} AS id),
     put AS (INSERT INTO ${table} AS stored (id, key, value, position, expires_ms)
       SELECT * FROM unnest(${
-    [5, 6, 7].map(lines)
-  }, $9::bigint[], $10::bigint[]) AS given (id) WHERE ${isWon}
+        [5, 6, 7].map(lines)
+      }, $9::bigint[], $10::bigint[]) AS given (id) WHERE ${isWon}
       ON CONFLICT (id) DO UPDATE SET value = coalesce(excluded.value, stored.value),
         position = coalesce(excluded.position, stored.position), expires_ms = excluded.expires_ms),
     removed AS (DELETE FROM ${table}

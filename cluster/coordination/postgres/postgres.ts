@@ -165,10 +165,10 @@ export function postgres(options: PostgresOptions | PostgresUrlOptions): Coordin
       const { ExternalStrategy, keysOf, poolOf, PostgresKeyValue, PostgresStorage } =
         await loadModule("cluster/coordination/postgres/mod", () => import("./mod.ts"));
       const pool = isUrl ? await poolOf(source) : source;
-      const disk = dir === undefined
-        ? undefined
-        : await loadModule("cluster/coordination/storage/disk_storage", () =>
-          import("../storage/disk_storage.ts"));
+      const disk = dir === undefined ? undefined : await loadModule(
+        "cluster/coordination/storage/disk_storage",
+        () => import("../storage/disk_storage.ts"),
+      );
       return (strategyOptions) => {
         const { name, isUnnamed = false, clusterName, clock, logger } = strategyOptions;
         if (isShared) logger.warn(SHARED_POOL);

@@ -164,11 +164,10 @@ describe("on a real PostgreSQL", needsPostgres(), () => {
         signal,
       );
     const read = async (client) => (await client.get("/k", signal))?.[0];
-    assertEquals([await swap(a, undefined, 1), await swap(a, 1, 2), await read(a)], [
-      true,
-      true,
-      2,
-    ]);
+    assertEquals(
+      [await swap(a, undefined, 1), await swap(a, 1, 2), await read(a)],
+      [true, true, 2],
+    );
     assertEquals([await swap(a, 1, 9), await swap(a, 1, 2), await read(a)], [false, true, 2]);
     assertEquals([await swap(a, 2, 3), await swap(b, 3, 4)], [true, true]);
     assertEquals([await read(a), await swap(a, 3, 5), await read(b)], [4, false, 4]);

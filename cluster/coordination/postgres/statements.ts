@@ -47,11 +47,14 @@ export function prelude(
       ? []
       : ["'synchronous_commit',replace(current_setting('synchronous_commit'),'off','on')"],
   ].map((setting) => `set_config(${setting},true)`);
-  return [["SET transaction_isolation='read committed'"], [
-    `SELECT pg_is_in_recovery()::text standby,current_setting('transaction_read_only') read_only FROM concat(${settings})`,
-    Math.ceil(timeoutMs),
-    role ?? null,
-  ]];
+  return [
+    ["SET transaction_isolation='read committed'"],
+    [
+      `SELECT pg_is_in_recovery()::text standby,current_setting('transaction_read_only') read_only FROM concat(${settings})`,
+      Math.ceil(timeoutMs),
+      role ?? null,
+    ],
+  ];
 }
 
 /**
@@ -76,14 +79,17 @@ export const END_TRUNCATED_TRANSACTIONS: readonly Statement[] = [
  * for the network. Any member's counts, since a pooler hides which session is whose.
  */
 export function slowTransactions(ageMs: number): readonly Statement[] {
-  return [["SELECT set_config('role', 'none', true)"], [
-    `SELECT pid::text FROM pg_stat_activity
+  return [
+    ["SELECT set_config('role', 'none', true)"],
+    [
+      `SELECT pid::text FROM pg_stat_activity
     WHERE datname = current_database() AND usename = session_user AND strpos(query, $1) = 1
       AND state = 'active' AND wait_event_type IS DISTINCT FROM 'Client'
       AND xact_start < now() - $2::float8 * interval '1 millisecond' LIMIT 1`,
-    STATEMENT_TAG,
-    ageMs,
-  ]];
+      STATEMENT_TAG,
+      ageMs,
+    ],
+  ];
 }
 
 /** The definition of the table. */

@@ -10,11 +10,10 @@ import { faultOfEnd } from "./log_damage.ts";
 
 describe("a Raft log that ends before state.json", () => {
   const judge = (lastIndex, voters, memberCount) =>
-    faultOfEnd({ id: "a", lastIndex, config: { voters } }, {
-      index: 9,
-      memberCount,
-      storesIndex: 5,
-    })?.isUsable;
+    faultOfEnd(
+      { id: "a", lastIndex, config: { voters } },
+      { index: 9, memberCount, storesIndex: 5 },
+    )?.isUsable;
 
   it("is usable unless it is empty, or would elect itself beside other members", () => {
     assertEquals(

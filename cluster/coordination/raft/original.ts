@@ -43,9 +43,10 @@ export async function awaitOriginalDown(options: OriginalOptions): Promise<void>
   const { member, ownAddr, rpc, clock, logger, leaseMs, isStopped } = options;
   const addrs = new Set(options.addrs.slice(0, MAX_PEERS));
   const ask = async (addr: string) => {
-    const { isSelf, liveAt } = await rpc.request(addr, { type: "who", member }, {
-      timeoutMs: TIMEOUT_MS,
-    }).catch(() => undefined) as Partial<Whereabouts> | undefined ?? {};
+    const { isSelf, liveAt } =
+      await rpc.request(addr, { type: "who", member }, { timeoutMs: TIMEOUT_MS }).catch(() =>
+        undefined
+      ) as Partial<Whereabouts> | undefined ?? {};
     if (isSelf !== true) return typeof liveAt === "string" && liveAt !== ownAddr ? [liveAt] : [];
     throw new ClusterError(
       "nameTaken",

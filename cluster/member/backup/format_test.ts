@@ -65,10 +65,11 @@ describe("the format of backups", () => {
   it("bounds decompression, and checks the shape of frames", async () => {
     const bomb = { type: "setting", content: ["name", " ".repeat(17 << 20)] };
     for (
-      const frame of [bomb, { type: "entries", content: [["key"]] }, {
-        type: "token",
-        content: 2 ** 53 - 1,
-      }]
+      const frame of [
+        bomb,
+        { type: "entries", content: [["key"]] },
+        { type: "token", content: 2 ** 53 - 1 },
+      ]
     ) {
       await assertRejects(
         async () => await decoded(await encoded([frame])),

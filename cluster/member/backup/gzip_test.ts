@@ -26,10 +26,10 @@ describe("gunzipIfNeeded()", () => {
         fc.nat(),
         async (text, size, cut) => {
           const zipped = gzipSync(text);
-          assertEquals([await readAll(Buffer.from(text), size), await readAll(zipped, size)], [
-            text,
-            text,
-          ]);
+          assertEquals(
+            [await readAll(Buffer.from(text), size), await readAll(zipped, size)],
+            [text, text],
+          );
           const truncated = zipped.subarray(0, 2 + cut % (zipped.length - 2));
           await assertRejects(() => readAll(truncated, size), ClusterError, "gzip");
         },

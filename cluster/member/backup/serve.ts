@@ -35,13 +35,16 @@ export async function serveCommand(conn: Conn, commands: BackupCommands): Promis
       for await (const bytes of commands.backup(options)) await stream.send(bytes);
     } else if (type === "cancel") await commands.cancelRestore();
     else if (type === "restore") {
-      const input = new ReadableStream<Uint8Array>({
-        async pull(controller) {
-          const message = await receive();
-          if (ArrayBuffer.isView(message)) controller.enqueue(message);
-          else controller.close();
+      const input = new ReadableStream<Uint8Array>(
+        {
+          async pull(controller) {
+            const message = await receive();
+            if (ArrayBuffer.isView(message)) controller.enqueue(message);
+            else controller.close();
+          },
         },
-      }, { highWaterMark: 0 });
+        { highWaterMark: 0 },
+      );
       await commands.restore(input, options);
     } else throw new TypeError("The command is unknown: upgrade this member");
     await stream.send({ type: "end" });

@@ -15,18 +15,21 @@ export function backupStream(
   const cancelled = new AbortController();
   const signal = AbortSignal.any([cancelled.signal, ...options.signal ? [options.signal] : []]);
   const chunks = open(signal);
-  return new ReadableStream({
-    async pull(controller) {
-      signal.throwIfAborted();
-      const { done, value } = await waiting(chunks.next());
-      if (done) controller.close();
-      else controller.enqueue(value);
+  return new ReadableStream(
+    {
+      async pull(controller) {
+        signal.throwIfAborted();
+        const { done, value } = await waiting(chunks.next());
+        if (done) controller.close();
+        else controller.enqueue(value);
+      },
+      cancel(reason) {
+        cancelled.abort(reason);
+        chunks.return(undefined).catch(() => {});
+      },
     },
-    cancel(reason) {
-      cancelled.abort(reason);
-      chunks.return(undefined).catch(() => {});
-    },
-  }, { highWaterMark: 0 });
+    { highWaterMark: 0 },
+  );
 }
 
 /** Feeds a stream to a restore, and cancels it afterwards. */

@@ -67,11 +67,10 @@ describe("an operator", () => {
       const add = (i) => old.add(i, { delayMs: 3_600_000, ...(i > 9 && { key: `${i % 5}` }) });
       await members.finish(Promise.all(range(400).map(add)));
       const [task, ...rest] = await run({ type: "tasks", queue: "old", limit: 3 });
-      assertEquals([task.state, task.dueMs - task.addedMs, rest.indexOf(null)], [
-        "delayed",
-        3_600_000,
-        2,
-      ]);
+      assertEquals(
+        [task.state, task.dueMs - task.addedMs, rest.indexOf(null)],
+        ["delayed", 3_600_000, 2],
+      );
       await run(clear("queue", "old"));
       assertEquals(await run({ type: "tasks", queue: "old", limit: 3 }), []);
       assertEquals((await inventory()).queues.find(({ name }) => name === "old").memoryBytes, 0);

@@ -55,9 +55,10 @@ export function callsOf<T extends Table>(
     const call = async (fields: object, options: RequestOptions = {}): Promise<unknown> => {
       const send = (order?: RequestOrder) =>
         session.requestDeclared({ type, ...fields, order }, lateCopy, options);
-      const { value } = await (lateCopy === "ordered"
-        ? sends.run(send)
-        : send(lateCopy === "forwarded" ? orders.next() : undefined));
+      const { value } =
+        await (lateCopy === "ordered"
+          ? sends.run(send)
+          : send(lateCopy === "forwarded" ? orders.next() : undefined));
       return value === "" ? undefined : JSON.parse(value);
     };
     return [type, call];

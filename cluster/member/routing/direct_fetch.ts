@@ -155,13 +155,16 @@ async function responseOf(incoming: IncomingMessage, outgoing: ClientRequest): P
     return new Response(new Uint8Array(bytes ?? []), { status, statusText, headers });
   }
   const chunks = incoming[Symbol.asyncIterator]();
-  const body = new ReadableStream<Uint8Array>({
-    async pull(sink) {
-      const { done, value } = await chunks.next();
-      if (done) sink.close();
-      else sink.enqueue(new Uint8Array(value));
+  const body = new ReadableStream<Uint8Array>(
+    {
+      async pull(sink) {
+        const { done, value } = await chunks.next();
+        if (done) sink.close();
+        else sink.enqueue(new Uint8Array(value));
+      },
+      cancel: () => void incoming.destroy(),
     },
-    cancel: () => void incoming.destroy(),
-  }, { highWaterMark: READ_AHEAD_BYTES, size: ({ length }) => length });
+    { highWaterMark: READ_AHEAD_BYTES, size: ({ length }) => length },
+  );
   return new Response(body, { status, statusText, headers });
 }

@@ -42,9 +42,13 @@ const EMPTY = { waiting: 0, delayed: 0, active: 0, failed: 0 };
 describe("a standby", () => {
   for (const kind of ["task", "job"]) {
     for (
-      const [names, options] of [["abc", { thread: true }], ["abc", { disk: true }], ["a", {
-        disk: true,
-      }]]
+      const [names, options] of [
+        ["abc", { thread: true }],
+        ["abc", { disk: true }],
+        ["a", {
+          disk: true,
+        }],
+      ]
     ) {
       it(`lasts while a ${kind} runs (${names}, ${Object.keys(options)})`, async () => {
         const { machines, seen } = await signalDuring(WORK[kind], 70_000, names, options);

@@ -37,9 +37,8 @@ export function lastReplicaCount(context: Pick<Engine, "state" | "local">): numb
   const staying = new Set(stayingMembers(context).map(({ id }) => id));
   const hasOwnData = context.state.members.some(({ hasAppData }) => hasAppData);
   return context.state.partitions.filter(({ hasData, inSync, persistedGeneration }) =>
-    hasData && (persistedGeneration === undefined || hasOwnData) && inSync.some(({ member }) =>
-      member === context.local.member
-    ) &&
+    hasData && (persistedGeneration === undefined || hasOwnData) &&
+    inSync.some(({ member }) => member === context.local.member) &&
     !inSync.some(({ member }) => staying.has(member))
   ).length;
 }

@@ -144,11 +144,11 @@ describe("a shutdown waits for no successor", () => {
   });
 
   for (
-    const [name, signal, options, keys] of [["after SIGINT", "SIGINT"], [
-      "with persistence",
-      "SIGTERM",
-      { disk: true },
-    ], ["without data", "SIGTERM", {}, []]]
+    const [name, signal, options, keys] of [
+      ["after SIGINT", "SIGINT"],
+      ["with persistence", "SIGTERM", { disk: true }],
+      ["without data", "SIGTERM", {}, []],
+    ]
   ) {
     it(name, async () => {
       const { time, listed, stop } = await deployed("a", options, keys);

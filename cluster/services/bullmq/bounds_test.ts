@@ -126,10 +126,10 @@ describe("BullMQ within the memory budget", needs("env", "read", "sys"), () => {
     assertMatch(reasonsOf(restarted), /repairs and handoffs wait.*give the process more memory/);
     budget.processLimitBytes = () => 4.4 * MIB;
     await world.advance(60_000);
-    assertEquals([restarted.health.ready, usageOf(restarted).entryBytes], [
-      true,
-      usageOf(b).entryBytes,
-    ]);
+    assertEquals(
+      [restarted.health.ready, usageOf(restarted).entryBytes],
+      [true, usageOf(b).entryBytes],
+    );
   });
 });
 
@@ -215,11 +215,10 @@ describe("a command of BullMQ that cannot succeed", needs("env", "read", "sys"),
       ["3"],
     ]);
     await assertRefused(flow(34_000), "tooLarge", "flow in parts");
-    assertEquals([await job.getState(), await queue.count(), await bull.queue("flows").count()], [
-      "completed",
-      2,
-      1,
-    ]);
+    assertEquals(
+      [await job.getState(), await queue.count(), await bull.queue("flows").count()],
+      ["completed", 2, 1],
+    );
     assertMatch(warnings.join(), /too large to replicate/);
   });
 

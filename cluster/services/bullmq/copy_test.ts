@@ -56,11 +56,11 @@ describe("copyFromRedis()", needsRedis(), () => {
     async () => {
       await using queues = pair();
       const { from, to, oldWorker, copy } = queues;
-      await from.add("retried", {}, {
-        attempts: 3,
-        backoff: WEEK_MS,
-        timestamp: Date.now() - 60_000,
-      });
+      await from.add(
+        "retried",
+        {},
+        { attempts: 3, backoff: WEEK_MS, timestamp: Date.now() - 60_000 },
+      );
       const retried = await take(oldWorker);
       await retried.updateProgress({ step: 2 });
       await retried.moveToFailed(new Error("first"), "token", false);
@@ -69,15 +69,16 @@ describe("copyFromRedis()", needsRedis(), () => {
         data: { i, text: "é😀" },
         opts: { priority: i < 30 ? i % 3 : 0, lifo: i % 7 === 0 },
       })));
-      const late = await from.add("late", {}, {
-        jobId: "late",
-        delay: 3 * WEEK_MS,
-        deduplication: { id: "d" },
-      });
-      await from.upsertJobScheduler("nightly", { pattern: "0 3 * * *", tz: "Asia/Tokyo" }, {
-        data: { a: 1 },
-        opts: { keepLogs: 2 },
-      });
+      const late = await from.add(
+        "late",
+        {},
+        { jobId: "late", delay: 3 * WEEK_MS, deduplication: { id: "d" } },
+      );
+      await from.upsertJobScheduler(
+        "nightly",
+        { pattern: "0 3 * * *", tz: "Asia/Tokyo" },
+        { data: { a: 1 }, opts: { keepLogs: 2 } },
+      );
       await from.setGlobalConcurrency(4);
       const client = await from.getBackend().client;
       const changes = async () => /rdb_changes_since_last_save:\d+/.exec(await client.info())[0];
@@ -188,10 +189,10 @@ describe("copyFromRedis()", needsRedis(), () => {
     await Promise.all([take(worker), take(oldWorker)]);
     assertEquals(await to.getJobScheduler("weekly"), await from.getJobScheduler("weekly"));
     assertEquals((await to.getJobScheduler("weekly")).iterationCount, 3);
-    assertEquals([(await to.getJobScheduler("changed")).pattern, await to.count()], [
-      "0 4 1 1 *",
-      2,
-    ]);
+    assertEquals(
+      [(await to.getJobScheduler("changed")).pattern, await to.count()],
+      ["0 4 1 1 *", 2],
+    );
   });
 
   it("reports what stays behind", SLOW, async () => {

@@ -88,16 +88,19 @@ function randomOperation(int, step, known) {
   const addChild = [
     [NAMES[at], "add child", parentId],
     ({ queues }) =>
-      queues[0].add("child", {}, {
-        parent: { id: parentId ?? "none", queue: queues[at].qualifiedName },
-      }),
+      queues[0].add(
+        "child",
+        {},
+        { parent: { id: parentId ?? "none", queue: queues[at].qualifiedName } },
+      ),
   ];
   return pick(
-    onQueue("add", "job", { step }, {
-      ...options(),
-      delay: pick(undefined, 55, 500),
-      deduplication,
-    }),
+    onQueue(
+      "add",
+      "job",
+      { step },
+      { ...options(), delay: pick(undefined, 55, 500), deduplication },
+    ),
     pick(
       onQueue("setGlobalRateLimit", 1 + int(3), 2 * HOUR_MS),
       pick(onQueue("removeGlobalRateLimit"), onQueue("rateLimit", 3 * HOUR_MS)),
@@ -155,9 +158,12 @@ function randomOperation(int, step, known) {
       pick(drain, onQueue("promoteJobs"), onQueue("retryJobs")),
       onQueue(pick("pause", "resume", "resume", "resume")),
       pick(onQueue("setGlobalConcurrency", 2), onQueue("removeGlobalConcurrency")),
-      onQueue("upsertJobScheduler", "s", { every: pick(50, 70), limit: sometimes(3) }, {
-        data: { step },
-      }),
+      onQueue(
+        "upsertJobScheduler",
+        "s",
+        { every: pick(50, 70), limit: sometimes(3) },
+        { data: { step } },
+      ),
       pick(onQueue("removeJobScheduler", "s"), onQueue("getJobSchedulers")),
       take,
       take,

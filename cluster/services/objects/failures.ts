@@ -45,8 +45,8 @@ export function failureOf(
 
 /** The same for an HTTP client. */
 export function unavailable(reason: Failure, mayHaveRun: boolean, retryAfterS = 1): Response {
-  return Response.json({ reason, outcome: mayHaveRun ? "unknown" : "not-done" }, {
-    status: 503,
-    headers: { "retry-after": String(retryAfterS) },
-  });
+  return Response.json(
+    { reason, outcome: mayHaveRun ? "unknown" : "not-done" },
+    { status: 503, headers: { "retry-after": String(retryAfterS) } },
+  );
 }

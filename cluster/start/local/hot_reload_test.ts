@@ -107,10 +107,10 @@ describe("a hot reload", needs("net", "read", "write", "env", "sys"), () => {
     await queue(first, "mail").add();
     await running.promise;
     await using second = await join();
-    assertEquals([
-      await second.store("s").get("sent"),
-      (await queue(second, "mail").stats()).waiting,
-    ], [true, 0]);
+    assertEquals(
+      [await second.store("s").get("sent"), (await queue(second, "mail").stats()).waiting],
+      [true, 0],
+    );
   });
 
   it("keeps the data through a load that fails, and through loads that overlap", SLOW, async () => {

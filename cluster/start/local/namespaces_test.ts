@@ -9,8 +9,12 @@ import { Program, thisRuntime } from "../../../tests/support/program.ts";
 import { Machine, mainFile, serversOf } from "./_harness.ts";
 
 const SLOW = { timeout: 120_000 };
-const flags =
-  () => [...process.getuid?.() === 0 ? [] : ["--map-root-user"], "--net", "--pid", "--kill-child"];
+const flags = () => [
+  ...process.getuid?.() === 0 ? [] : ["--map-root-user"],
+  "--net",
+  "--pid",
+  "--kill-child",
+];
 const skip = needs("net", "run", "read", "write", "env", "sys").skip ||
   (spawnSync("unshare", [...flags(), "ip", "link", "set", "lo", "up"]).status !== 0 &&
     "needs Linux, unshare and ip");

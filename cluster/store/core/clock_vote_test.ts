@@ -67,9 +67,13 @@ describe("the vote on clocks", () => {
       ["follows a jump of the only member", "known 900", [0, 0, 0], [900]],
       ["takes that back for a peer", "known 0", [0, 0, 0], [900], [900, 0]],
       ["ignores a step back of the only member", "known 60", [60, 60, 60], [0]],
-      ["ignores one from before the others left", "known 60", [60, 60, 60], [0, SILENT, SILENT], [
-        0,
-      ]],
+      [
+        "ignores one from before the others left",
+        "known 60",
+        [60, 60, 60],
+        [0, SILENT, SILENT],
+        [0],
+      ],
       ["ignores one of a minority", "known 60", [60, 60, 60, 60, 60], [0, 0, DOWN, DOWN, DOWN]],
       ["keeps the earliest clock when it leaves", "earliest 0", [60, 0], [60]],
       ["keeps it while it is silent", "earliest 0", [60, 0], [60, 60, SILENT, DOWN]],

@@ -228,11 +228,10 @@ describe("persistence in a real PostgreSQL", needsPostgres(), () => {
       ...ODD,
       1,
     ]);
-    assertEquals([await size(b.store("many")), await size(b.store("large")), await rows("brief")], [
-      4_500,
-      3,
-      0,
-    ]);
+    assertEquals(
+      [await size(b.store("many")), await size(b.store("large")), await rows("brief")],
+      [4_500, 3, 0],
+    );
     assert(await b.store("large").get("2") === large);
     assertEquals(await b.store("s").entry(""), touched);
     assertEquals((await b.store("s").increment("n", 1, { id: "once" })).value, 1);
@@ -270,11 +269,10 @@ describe("persistence in a real PostgreSQL", needsPostgres(), () => {
     await reclaimerOf(runtime, "stores").reclaim(["cache"], "mark");
     assertEquals(runtime.state.stores, []);
     await fill(cache, 20);
-    assertEquals([
-      await rows(),
-      await metric(a, "written_rows_total"),
-      await metric(b, "written_rows_total"),
-    ], [0, 0, 0]);
+    assertEquals(
+      [await rows(), await metric(a, "written_rows_total"), await metric(b, "written_rows_total")],
+      [0, 0, 0],
+    );
   });
 
   it("heads that an earlier release has left in place are loaded, and move", async ({ join, sql }) => {
@@ -326,10 +324,12 @@ describe("persistence in a real PostgreSQL", needsPostgres(), () => {
   });
 
   for (
-    const [dropped, names] of [["DATA", "a"], ["STATE", "a"], ["STATE, DATA", "a"], [
-      "STATE, DATA",
-      "ab",
-    ]]
+    const [dropped, names] of [
+      ["DATA", "a"],
+      ["STATE", "a"],
+      ["STATE, DATA", "a"],
+      ["STATE, DATA", "ab"],
+    ]
   ) {
     it(`close() of ${[...names]} writes back after DROP TABLE ${dropped}`, async ({ join, sql, table, members }) => {
       const all = await Promise.all([...names].map((name) => join(name)));
@@ -420,11 +420,10 @@ describe("persistence in a real PostgreSQL", needsPostgres(), () => {
     using _ = withoutSpareMemory(small.maxDataBytes);
     const b = await join("b", small);
     await reports(b, /2 of 4 partitions are still loading.*exceeds its memory budget/);
-    assertEquals([b.health.ready, await metric(b, "loading_partitions"), await rows()], [
-      false,
-      2,
-      400,
-    ]);
+    assertEquals(
+      [b.health.ready, await metric(b, "loading_partitions"), await rows()],
+      [false, 2, 400],
+    );
     await join("c", small);
     assertEquals(await size(b.store("s")), 400);
   });

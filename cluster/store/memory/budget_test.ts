@@ -62,10 +62,10 @@ describe("the memory budget", () => {
     const count = await fill(store);
     await world.advance(1_000);
     assert(count > 90 && count < 115, `${count}`);
-    assertEquals([usageOf(a).evictableBytes, (await Array.fromAsync(store.list())).length], [
-      0,
-      count,
-    ]);
+    assertEquals(
+      [usageOf(a).evictableBytes, (await Array.fromAsync(store.list())).length],
+      [0, count],
+    );
     assertMatch(a.health.reasons.join(), /budget of b is full/);
     assertEquals(await exclusive(a, "lock", () => store.touch("0")), true);
     for (const i of range(12)) await store.delete(`${i}`);

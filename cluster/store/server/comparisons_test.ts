@@ -51,11 +51,10 @@ describe("a loaded replica", () => {
     });
     replica.isUncompared = false;
     comparisons.fence(0);
-    assertEquals([comparisons.isPending, comparisons.problem, replica.epoch], [
-      false,
-      undefined,
-      0,
-    ]);
+    assertEquals(
+      [comparisons.isPending, comparisons.problem, replica.epoch],
+      [false, undefined, 0],
+    );
   });
 
   it("is not confirmed by a deposed leader", () => {

@@ -30,21 +30,24 @@ describe("a member's replicas", () => {
       }
       replica.commit(600);
       replicas.trimLog({ replica, hasLaggingPeer: true });
-      assertEquals([replica.log.reaches(600 - keptMiB), replica.log.reaches(599 - keptMiB)], [
-        true,
-        false,
-      ]);
+      assertEquals(
+        [replica.log.reaches(600 - keptMiB), replica.log.reaches(599 - keptMiB)],
+        [true, false],
+      );
     });
   }
 
   it("are restored from a snapshot with expiry, ids and uncommitted changes, and count no memory once dropped", () => {
     const [replicas, restored] = [new Replicas(), new Replicas()];
     replicas.apply(["make", 0, "a#1", 1, true]);
-    replicas.apply([0, ["change", [1, 1, 0, [["s\0a", "1", 99], ['\0["g"]\0x', "1"]], [
-      '["id"]',
+    replicas.apply([0, ["change", [
       1,
       1,
-    ], "true"]]]);
+      0,
+      [["s\0a", "1", 99], ['\0["g"]\0x', "1"]],
+      ['["id"]', 1, 1],
+      "true",
+    ]]]);
     replicas.apply([0, ["change", [2, 1, 0, [["s\0b", "2"]], null]]]);
     replicas.apply([0, ["done", 1]]);
     for (const record of replicas.snapshot()) restored.apply(JSON.parse(JSON.stringify(record)));

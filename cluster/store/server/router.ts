@@ -74,12 +74,14 @@ export class Router {
       execute: (request, reply) => {
         const { partition, version } = request;
         if (assignments.has(partition, version)) this.#executeForPeer(request, reply);
-        else {assignments.await(partition, version, () => {
+        else {
+          assignments.await(partition, version, () => {
             // The caller may know that its store is persisted now.
             if (this.#host.database && !assignments.has(partition, version)) {
               reply.resolve(REFUSED.notLeader);
             } else this.#executeForPeer(request, reply);
-          });}
+          });
+        }
       },
       replicate: (request, reply) => {
         const { partition, version } = request;

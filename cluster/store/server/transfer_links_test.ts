@@ -17,10 +17,10 @@ describe("TransferLinks", () => {
     ];
     for (const [ms, isKept] of [[10_000, true], [10_000, true], [10_001, false]]) {
       await clock.advance(ms);
-      assertEquals([await linkTo(links, "a") === busy, await linkTo(links, "b") === idle], [
-        true,
-        isKept,
-      ]);
+      assertEquals(
+        [await linkTo(links, "a") === busy, await linkTo(links, "b") === idle],
+        [true, isKept],
+      );
     }
   });
 

@@ -9,10 +9,11 @@ import { END_CURSOR, Table } from "./table.ts";
 
 describe("a table", () => {
   for (
-    const [seed, hash] of [[1, keyHash("a")], [2, keyHash("b")], [
-      3,
-      (key) => key.length << 29 >>> 0,
-    ]]
+    const [seed, hash] of [
+      [1, keyHash("a")],
+      [2, keyHash("b")],
+      [3, (key) => key.length << 29 >>> 0],
+    ]
   ) {
     it(`behaves as a Map while it grows and shrinks, seed ${seed}`, () => {
       const random = new Streams(seed).named("table");

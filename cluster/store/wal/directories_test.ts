@@ -374,10 +374,10 @@ describe("a directory that is an older copy", () => {
       const { voter, disk } = await evictedBeside(0, isOld);
       const folders = await disk.data.files.list("aside");
       const saved = await Promise.all(folders.map((name) => valuesIn(disk, `aside/${name}`)));
-      assertEquals([voter.health.reasons, folders.filter((name) => !/^tail-/.test(name))], [
-        [],
-        [],
-      ]);
+      assertEquals(
+        [voter.health.reasons, folders.filter((name) => !/^tail-/.test(name))],
+        [[], []],
+      );
       assertEquals(saved.reduce((sum, [count]) => sum + count, 0), KEYS.length);
       assertEquals(new Set(saved.map(([, ...values]) => values.join())), new Set(["new"]));
     });

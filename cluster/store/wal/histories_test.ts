@@ -201,9 +201,9 @@ describe("timelines", () => {
     const { disks, members } = await three({ replicas: 2 });
     assert((await entriesIn(disks.get("c"), "data")).length > 0);
     await members[2].leave();
-    assertEquals([await entriesIn(disks.get("c"), "data"), await dataAside(disks.get("c"))], [
-      [],
-      [],
-    ]);
+    assertEquals(
+      [await entriesIn(disks.get("c"), "data"), await dataAside(disks.get("c"))],
+      [[], []],
+    );
   });
 });

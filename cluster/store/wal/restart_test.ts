@@ -68,10 +68,10 @@ describe("stores on disks", () => {
     world.crash("c");
     await world.advance(5_000);
     await a.remove("c", { force: true });
-    assertEquals([(await read(a)).toSorted(), errors.includes("partitionLost")], [
-      [1, undefined],
-      true,
-    ]);
+    assertEquals(
+      [(await read(a)).toSorted(), errors.includes("partitionLost")],
+      [[1, undefined], true],
+    );
   });
 
   it("a member gets a snapshot if the leader no longer has the changes that it missed", async () => {

@@ -87,11 +87,10 @@ describe("a data log that has lost its end", () => {
     let isGranted = false;
     const granted = exclusive(a, "l", () => isGranted = true);
     await world.advance(8_000);
-    assertEquals([a.health.status, isGranted, runtimeOf(a).data.hasUncompared], [
-      "critical",
-      false,
-      true,
-    ]);
+    assertEquals(
+      [a.health.status, isGranted, runtimeOf(a).data.hasUncompared],
+      ["critical", false, true],
+    );
     for (const { health } of [a, voter]) {
       const reasons = health.reasons.filter((reason) => reason.includes("comparing"));
       assertEquals(reasons.length, 1);

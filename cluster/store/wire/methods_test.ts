@@ -210,9 +210,10 @@ describe("the store's wire format", () => {
 
   it("carries timelines, with or without a loaded end, and refuses malformed ones", async () => {
     const { request: codec } = REPLICATE;
-    const comparison = fc.record({ loadedEnd: previous, timelines }, {
-      requiredKeys: ["timelines"],
-    });
+    const comparison = fc.record(
+      { loadedEnd: previous, timelines },
+      { requiredKeys: ["timelines"] },
+    );
     const requests = envelope(replicaRequest.filter(({ type }) => type !== "chunk"));
     const malformed = fc.constantFrom({}, [null], [{ id: "a", parent: "", fork: {}, version: 0 }]);
     await fc.assert(fc.property(requests, comparison, malformed, (one, more, timelines) => {

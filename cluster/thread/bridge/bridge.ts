@@ -248,11 +248,13 @@ export class Bridge {
     if (type === RETURN) outcome.resolve(value);
     else if (type === RETURN_LEASE) {
       outcome.resolve(this.#importLease(...value as [number, SignalReference]));
-    } else {outcome.reject(
+    } else {
+      outcome.reject(
         type === THROW_OWN_REASON && signal!.aborted
           ? signal!.reason
           : this.#errors.decode(value as Thrown),
-      );}
+      );
+    }
   }
 
   #finish(id: number): PendingCall {

@@ -76,18 +76,19 @@ describe("Bridge", () => {
     for (let seed = 1; seed <= 50; seed++) {
       const random = seeded(seed), below = (count) => Math.floor(random() * count);
       const seen = [], record = (...args) => (seen.push(args), args);
-      const { stub, bridge, errors } = connect({ ask: record, tell: record }, {
-        tell: "notification",
-      });
+      const { stub, bridge, errors } = connect(
+        { ask: record, tell: record },
+        { tell: "notification" },
+      );
       const calls = Array.from(
         { length: 12 },
         () => Array.from({ length: below(4) }, () => values[below(values.length)]),
       );
       const results = calls.map((args) =>
-        random() < 0.5
-          ? stub.tell(...args)
-          : stub.ask(...args).then((result) => assertEquals(result, args), (error) =>
-            errors.push(error))
+        random() < 0.5 ? stub.tell(...args) : stub.ask(...args).then(
+          (result) => assertEquals(result, args),
+          (error) => errors.push(error),
+        )
       );
       await Promise.all([...results, stub.echo()]);
       assertEquals(seen, calls.filter((args) => !args.includes(values.at(-1))), `seed ${seed}`);
@@ -112,13 +113,16 @@ describe("Bridge", () => {
   });
 
   it("keeps the class of an error, and the identity of one that returns", async () => {
-    const { stub, errors } = connect({
-      full: () => raise(new ClusterError("full", "no room", { outcome: "unknown" })),
-      stopped: () => Promise.reject(new StoppedError("write")),
-      call: (callback) => callback(),
-      code: () => raise,
-      raise,
-    }, { raise: "notification" });
+    const { stub, errors } = connect(
+      {
+        full: () => raise(new ClusterError("full", "no room", { outcome: "unknown" })),
+        stopped: () => Promise.reject(new StoppedError("write")),
+        call: (callback) => callback(),
+        code: () => raise,
+        raise,
+      },
+      { raise: "notification" },
+    );
     stub.raise(new RangeError("unawaited"));
     const { reason, outcome } = await assertRejects(stub.full, ClusterError, "no room");
     assertEquals([reason, outcome, `${errors}`], ["full", "unknown", "RangeError: unawaited"]);
@@ -174,15 +178,18 @@ describe("Bridge", () => {
 
   it("runs a stream only as far as it is read", async () => {
     const steps = [], ended = Promise.withResolvers();
-    const { stub } = connect({
-      *count(end) {
-        try {
-          for (let i = 0; i !== end; i++) yield i < 5 ? steps.push(i) : raise(new RangeError());
-        } finally {
-          ended.resolve();
-        }
+    const { stub } = connect(
+      {
+        *count(end) {
+          try {
+            for (let i = 0; i !== end; i++) yield i < 5 ? steps.push(i) : raise(new RangeError());
+          } finally {
+            ended.resolve();
+          }
+        },
       },
-    }, { count: "stream" });
+      { count: "stream" },
+    );
     for await (const count of stub.count()) if (count === 2) break;
     await ended.promise;
     assertEquals([[...steps], await Array.fromAsync(stub.count(2))], [[0, 1], [3, 4]]);

@@ -63,11 +63,10 @@ describe("BroadcastQueue", () => {
     const queue = new BroadcastQueue(1, 100);
     queue.enqueue({ name: "long", bytes: bytes("long") });
     queue.enqueue({ name: "s", bytes: bytes("s") });
-    assertEquals([takeOne(queue, 2), takeOne(queue, 3), takeOne(queue, 3)], [
-      undefined,
-      "s",
-      undefined,
-    ]);
+    assertEquals(
+      [takeOne(queue, 2), takeOne(queue, 3), takeOne(queue, 3)],
+      [undefined, "s", undefined],
+    );
     assertEquals(queue.size, 1);
   });
 

@@ -86,10 +86,10 @@ export class Admission {
     address: string,
   ): Accepted | undefined {
     const { turn, table, settings, tombstones, verify } = this.#parts;
-    const decision = tombstones.check({ ...update, name: update.node, generation }, {
-      now: turn.now,
-      verifyEveryMs: settings.probeIntervalMs,
-    });
+    const decision = tombstones.check(
+      { ...update, name: update.node, generation },
+      { now: turn.now, verifyEveryMs: settings.probeIntervalMs },
+    );
     if (decision === "verify") verify(update);
     if (decision !== "admit") {
       turn.refuse("collected", `${update.node} was reaped, and the alive message is stale`);

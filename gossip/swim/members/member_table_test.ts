@@ -75,10 +75,10 @@ describe("Tombstones", () => {
     update: readonly [number | undefined, number],
     now: number,
   ) =>
-    names.check({ name: "x", generation: update[0], incarnation: update[1] }, {
-      now,
-      verifyEveryMs: 100,
-    });
+    names.check(
+      { name: "x", generation: update[0], incarnation: update[1] },
+      { now, verifyEveryMs: 100 },
+    );
 
   it("admits unknown names, newer generations and higher incarnations", () => {
     const names = new Tombstones(1000, 10);
@@ -102,10 +102,10 @@ describe("Tombstones", () => {
     assertEquals(check(names, [0, 9], 101), "verify");
     assertEquals(check(names, [0, 9], 102), "stale");
     names.remember(member("x"), 0);
-    assertEquals([check(names, [1, 2], 101), check(names, [undefined, 1], 101)], [
-      "verify",
-      "admit",
-    ]);
+    assertEquals(
+      [check(names, [1, 2], 101), check(names, [undefined, 1], 101)],
+      ["verify", "admit"],
+    );
   });
 
   it("expires tombstones, and evicts the oldest at capacity", () => {

@@ -30,10 +30,13 @@ describe("SwimCore accepting exchanges", () => {
     const effects = it.request(7, pushPull([entry("new", "10.0.2.1:80")], { join: true }));
     const response = it.reply(effects);
     assert(response.type === "pushPull");
-    assertEquals([response.join, response.nodes.map(({ name }) => name).sort()], [true, [
-      "me",
-      "p1",
-    ]]);
+    assertEquals(
+      [response.join, response.nodes.map(({ name }) => name).sort()],
+      [true, [
+        "me",
+        "p1",
+      ]],
+    );
     assertEquals(it.names, ["me", "p1"]);
     it.input({ type: "replied", exchange: 7, ok: true });
     assertEquals(it.names, ["me", "new", "p1"]);
@@ -160,10 +163,10 @@ describe("SwimCore accepting exchanges", () => {
       entry("new", "10.0.2.1:80"),
     ]);
     // A node using a newer version is admitted, because it supports the older ones.
-    assertEquals([it.names, it.refusals], [["lie2", "lie3", "me", "new", "p1"], [
-      "version",
-      "version",
-    ]]);
+    assertEquals(
+      [it.names, it.refusals],
+      [["lie2", "lie3", "me", "new", "p1"], ["version", "version"]],
+    );
   });
 
   it("applies the entry limit to the user state too", () => {

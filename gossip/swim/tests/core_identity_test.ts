@@ -67,10 +67,11 @@ describe("SwimCore peer identity", () => {
   });
 
   it("uses memberlist's rules for an equal or absent generation", () => {
-    const metas = [[generationTag(10), generationTag(10)], [undefined, generationTag(10)], [
-      generationTag(10),
-      undefined,
-    ]];
+    const metas = [
+      [generationTag(10), generationTag(10)],
+      [undefined, generationTag(10)],
+      [generationTag(10), undefined],
+    ];
     for (const [before, after] of metas) {
       const it = solo();
       it.receive(alive("x", A, { meta: before }));

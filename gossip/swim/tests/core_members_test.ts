@@ -123,13 +123,16 @@ describe("SwimCore members", () => {
       alive("z".repeat(1024), "10.0.2.3:80", { meta: new Uint8Array(512) }),
     );
     assertEquals(it.names, ["me", "z".repeat(1024)]);
-    assertEquals(it.of("refused").map(({ refusal }) => refusal), [{
-      reason: "limit",
-      detail:
-        `The node at 10.0.2.1:80 is not listed, as its name has 10000 characters, not 1 to 1024: ${
-          "x".repeat(32)
-        }…`,
-    }, { reason: "limit", detail: "y has more than 512 bytes of metadata" }]);
+    assertEquals(it.of("refused").map(({ refusal }) => refusal), [
+      {
+        reason: "limit",
+        detail:
+          `The node at 10.0.2.1:80 is not listed, as its name has 10000 characters, not 1 to 1024: ${
+            "x".repeat(32)
+          }…`,
+      },
+      { reason: "limit", detail: "y has more than 512 bytes of metadata" },
+    ]);
   });
 
   it("default to port 7946", () => {

@@ -80,12 +80,10 @@ describe("SwimCore outbound probes", () => {
   it("carry the source address, and end with the ack", () => {
     const it = solo(1);
     const { to, message } = nextPing(it);
-    assertEquals([to, message.node, message.sourceNode, message.sourcePort], [
-      "10.0.1.1:8080",
-      "p1",
-      "me",
-      8080,
-    ]);
+    assertEquals(
+      [to, message.node, message.sourceNode, message.sourcePort],
+      ["10.0.1.1:8080", "p1", "me", 8080],
+    );
     assertEquals([...message.sourceAddr], [10, 0, 0, 1]);
     it.receive(ack(message.seqNo));
     it.run(4000);
@@ -103,10 +101,10 @@ describe("SwimCore outbound probes", () => {
       assert(request.message.type === "indirectPing");
       const { seqNo, node, nack, sourceNode, target, port } = request.message;
       assertEquals([seqNo, node, nack, sourceNode], [message.seqNo, message.node, true, "me"]);
-      assertEquals([`${target.join(".")}:${port}`, request.to === `${target.join(".")}:${port}`], [
-        it.core.peers.find(({ name }) => name === message.node)!.addr,
-        false,
-      ]);
+      assertEquals(
+        [`${target.join(".")}:${port}`, request.to === `${target.join(".")}:${port}`],
+        [it.core.peers.find(({ name }) => name === message.node)!.addr, false],
+      );
     }
     assertEquals(it.core.stats.suspect, 0);
     it.run(3);

@@ -90,11 +90,10 @@ describe("SwimCore tags", () => {
     for (const [json, time] of [["[]", 1n], ['{"v":1}', 1n], ['{"v":"future"}', 2n]] as const) {
       const it = withPeer();
       it.declare({ ...declaration(1), tags: { json, time, generation: 7 } });
-      assertEquals([it.core.peers[1]!.state, tagsOf(it, "p"), it.refusals], [
-        "participant",
-        undefined,
-        ["tags"],
-      ]);
+      assertEquals(
+        [it.core.peers[1]!.state, tagsOf(it, "p"), it.refusals],
+        ["participant", undefined, ["tags"]],
+      );
     }
   });
 

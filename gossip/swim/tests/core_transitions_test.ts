@@ -64,10 +64,13 @@ describe("SwimCore suspicions", () => {
     it.receive(alive("p1", "10.0.1.1:8080", { incarnation: 3 }));
     it.drain();
     it.receive(suspect("unknown", 1), suspect("p1", 2), dead("unknown", 1), dead("p1", 2));
-    assertEquals([it.core.stats.suspect, it.core.stats.queuedBroadcasts, it.names], [0, 0, [
-      "me",
-      "p1",
-    ]]);
+    assertEquals(
+      [it.core.stats.suspect, it.core.stats.queuedBroadcasts, it.names],
+      [0, 0, [
+        "me",
+        "p1",
+      ]],
+    );
   });
 });
 
@@ -145,10 +148,10 @@ describe("SwimCore refutations", () => {
       const accused = solo(2, { name: "x", address: "10.0.2.1:80" });
       accused.receive(suspect("x", incarnation));
       witness.receive(messages(accused.drain(), "alive").find(({ node }) => node === "x")!);
-      assertEquals([witness.core.stats.suspect, witness.record("x")?.incarnation], [
-        0,
-        incarnation + 1,
-      ]);
+      assertEquals(
+        [witness.core.stats.suspect, witness.record("x")?.incarnation],
+        [0, incarnation + 1],
+      );
       accused.receive(alive("x", "10.0.2.1:80", { incarnation: incarnation + 2 }));
       assertEquals(accused.record("x")?.incarnation, Math.min(incarnation + 3, 0xffff_0000));
     });

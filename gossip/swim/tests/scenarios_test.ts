@@ -15,11 +15,10 @@ describe("swim() on a reliable network", () => {
       w.until(() => nodes[1]!.outcomes.has(operation), 6000, "the change ends");
       assertEquals(nodes[1]!.outcomes.get(operation)?.type, "done");
       w.run(300_000);
-      assertEquals([lost(nodes), counted(nodes, "suspicion"), counted(nodes, "refutation")], [
-        [],
-        0,
-        0,
-      ]);
+      assertEquals(
+        [lost(nodes), counted(nodes, "suspicion"), counted(nodes, "refutation")],
+        [[], 0, 0],
+      );
       assert(nodes.every(({ core }) => core.stats.queuedBroadcasts === 0));
       assert(nodes.every(({ refusals }) => refusals.size === 0));
     });

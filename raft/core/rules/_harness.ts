@@ -306,9 +306,8 @@ export class Cluster {
           member.disk.compact(effect.through);
           break;
         case "sendSnapshot": {
-          const newest = [...member.disk.store.values()].toSorted((a, b) =>
-            b.meta.index - a.meta.index
-          )[0];
+          const newest =
+            [...member.disk.store.values()].toSorted((a, b) => b.meta.index - a.meta.index)[0];
           member.events.push(effect);
           if (newest === undefined || newest.meta.index < effect.atLeast) {
             this.#run(() =>

@@ -91,11 +91,11 @@ describe("the commit quorum", () => {
 
   it("excludes learners", () => {
     const cluster = new Cluster({
-      members: [{ id: "a", address: "a" }, { id: "b", address: "b" }, {
-        id: "l",
-        address: "l",
-        voter: false,
-      }],
+      members: [
+        { id: "a", address: "a" },
+        { id: "b", address: "b" },
+        { id: "l", address: "l", voter: false },
+      ],
     });
     cluster.elect("a");
     cluster.filter = (m) => m.to !== "b";

@@ -50,11 +50,10 @@ describe("configurations", () => {
       entries: [{ index: 2, term: 3, kind: "noop", data: new Uint8Array(0) }],
     });
     const [reported] = of(effects, "config");
-    assertEquals([reported!.config.voters, reported!.index, reported!.committed], [
-      ["a", "b", "c"],
-      1,
-      true,
-    ]);
+    assertEquals(
+      [reported!.config.voters, reported!.index, reported!.committed],
+      [["a", "b", "c"], 1, true],
+    );
   });
 
   it("are recovered from the log on restart", () => {
@@ -202,11 +201,10 @@ describe("a follower's write", () => {
     const effects = new Solo().append(2, [1, 1], [2, 2], 3);
     assertEquals(of(effects, "persist").length, 1);
     const [write] = of(effects, "persist");
-    assertEquals([write!.hardState!.term, write!.hardState!.commit, write!.entries.length], [
-      2,
-      3,
-      2,
-    ]);
+    assertEquals(
+      [write!.hardState!.term, write!.hardState!.commit, write!.entries.length],
+      [2, 3, 2],
+    );
   });
 });
 

@@ -103,10 +103,10 @@ describe("pre-votes", () => {
     cluster.step("a", { type: "campaign" });
     cluster.network.length = 0;
     cluster.receive(late);
-    assertEquals([cluster.at("a").core.status.role, cluster.at("a").core.status.term], [
-      "candidate",
-      3,
-    ]);
+    assertEquals(
+      [cluster.at("a").core.status.role, cluster.at("a").core.status.term],
+      ["candidate", 3],
+    );
     const requests = cluster.network.filter((m) => m.type === "vote" && !m.preVote);
     assertEquals(requests.length, 2);
     for (const message of requests) cluster.deliver(message);

@@ -90,11 +90,11 @@ describe("a read's heartbeat round", () => {
     for (const from of ["b", "b", "x"]) assertEquals(ready(beat(solo, round, from)), []);
     assertEquals(ready(beat(solo, round, "c")), [[1, 2]]);
     const cluster = new Cluster({
-      members: [{ id: "a", address: "a" }, { id: "b", address: "b" }, {
-        id: "l",
-        address: "l",
-        voter: false,
-      }],
+      members: [
+        { id: "a", address: "a" },
+        { id: "b", address: "b" },
+        { id: "l", address: "l", voter: false },
+      ],
     });
     cluster.elect("a");
     cluster.filter = (m) => m.from !== "b";

@@ -12,18 +12,15 @@ describe("installing a snapshot", () => {
     const effects = offer(solo, meta(10, 4, configOf(["a", "b", "d"], ["l"])));
     assertEquals(order(effects), ["role", "config", "persist", "restore", "send:appendReply"]);
     const [write] = of(effects, "persist");
-    assertEquals([write!.resetLog, write!.snapshot!.index, write!.hardState!.commit], [
-      true,
-      10,
-      10,
-    ]);
+    assertEquals(
+      [write!.resetLog, write!.snapshot!.index, write!.hardState!.commit],
+      [true, 10, 10],
+    );
     const { lastIndex, commitIndex, config } = solo.core.status;
-    assertEquals([lastIndex, commitIndex, config.voters, config.learners], [
-      10,
-      10,
-      ["a", "b", "d"],
-      ["l"],
-    ]);
+    assertEquals(
+      [lastIndex, commitIndex, config.voters, config.learners],
+      [10, 10, ["a", "b", "d"], ["l"]],
+    );
     solo.flush();
     solo.step({ type: "restored", index: 10 });
     assertEquals(sent(solo.append(5, [10, 4], [5]), "appendReply")[0]!.rejected, false);

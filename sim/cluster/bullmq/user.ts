@@ -170,13 +170,13 @@ export class User {
       else lockedMs = sentMs;
     }
     const sentMs = time.nowMs;
-    const result = await connection.call(queue, "finish", { id, token, nowMs: this.#nowMs }, {
-      state: "completed",
-      text: token,
-      retention: {},
-      maxAttempts: 1,
-      maxPoints: 0,
-    }, next);
+    const result = await connection.call(
+      queue,
+      "finish",
+      { id, token, nowMs: this.#nowMs },
+      { state: "completed", text: token, retention: {}, maxAttempts: 1, maxPoints: 0 },
+      next,
+    );
     const isRefused = typeof result === "number";
     this.#world.report(`${isRefused ? "forfeits" : "completes"} ${name} on ${this.#host.name}`);
     if (isRefused) {

@@ -92,7 +92,7 @@ export class Ledger {
 function mayRepeatLastAttempt({ isDoomed, runs }: Entry, failed: Run, next: Run): boolean {
   return isDoomed && next.attempt === DOOMED_ATTEMPTS && !holdsLease(failed) &&
     runs.filter(({ attempt, outcome }) => attempt === next.attempt && outcome === "failed")
-        .length === 1;
+      .length === 1;
 }
 
 function holdsLease({ process: { sim, strategy, closing }, session }: Run): boolean {

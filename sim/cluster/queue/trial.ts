@@ -65,10 +65,11 @@ export class Trial {
   }
 
   async configure(options: QueueOptions): Promise<void> {
-    await policiesOf(this.context).commit("configure", {
-      name: this.name,
-      policy: policyOf(options)!,
-    }, {});
+    await policiesOf(this.context).commit(
+      "configure",
+      { name: this.name, policy: policyOf(options)! },
+      {},
+    );
   }
 
   gap(ms: number = this.#options.gapMs): Promise<void> {

@@ -71,10 +71,12 @@ const tokens: Model = (keyOf) => {
       mayBeTaken++;
       const token = (await store.take(keyOf(0)))?.get("id");
       if (token === undefined) mayBeTaken--;
-      else {expect(
+      else {
+        expect(
           typeof token === "bigint" && !absent.has(token),
           `token ${token} was taken twice, refused or changed`,
-        );}
+        );
+      }
       absent.add(token);
     }
     expect(added <= mayBeTaken + 1, "add replaced a token");

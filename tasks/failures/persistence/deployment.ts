@@ -56,8 +56,11 @@ export class Deployment {
           const writer = `${++this.#writers}`;
           await copy.call("stopWriting");
           await copy.call("write", writer);
-          return await copy.waitFor("calls succeed", () =>
-            copy.out.split(`"${writer}",3]`).length > KINDS, 5_000);
+          return await copy.waitFor(
+            "calls succeed",
+            () => copy.out.split(`"${writer}",3]`).length > KINDS,
+            5_000,
+          );
         })
       ),
     );

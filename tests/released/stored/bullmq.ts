@@ -61,11 +61,10 @@ async function fill(cluster: Cluster): Promise<void> {
 async function verify(cluster: Cluster): Promise<void> {
   const mail = openQueue(cluster);
   const done = await mail.getJob("done");
-  assertEquals([await done?.getState(), done?.returnvalue, done?.progress], [
-    "completed",
-    DATA,
-    40,
-  ]);
+  assertEquals(
+    [await done?.getState(), done?.returnvalue, done?.progress],
+    ["completed", DATA, 40],
+  );
   assertEquals((await mail.getJobLogs("done")).logs, ["sending"]);
   assertEquals((await mail.getJob("failing"))?.failedReason, "no such tenant");
   assertEquals([await mail.isPaused(), await mail.getGlobalConcurrency()], [true, 1]);

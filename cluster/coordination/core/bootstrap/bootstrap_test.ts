@@ -91,14 +91,17 @@ describe("Bootstrap", () => {
       if (result) one.step({ type: "failed", round: 1, addr: "a:1", ...result }, nowMs);
       return one.hasFailed("a:1", nowMs);
     };
-    assertEquals([
-      hasFailed({ refused: true }, 2_100),
-      hasFailed({ refused: false }, 1_999),
-      hasFailed({ refused: false }, 2_000),
-      hasFailed({ refused: false, why: "this member replays its log" }, 1),
-      hasFailed({ type: "answer", hello: { ...hello, seeds: [], probers: [] } }, 1),
-      hasFailed(undefined, 1),
-    ], [true, true, false, false, false, false]);
+    assertEquals(
+      [
+        hasFailed({ refused: true }, 2_100),
+        hasFailed({ refused: false }, 1_999),
+        hasFailed({ refused: false }, 2_000),
+        hasFailed({ refused: false, why: "this member replays its log" }, 1),
+        hasFailed({ type: "answer", hello: { ...hello, seeds: [], probers: [] } }, 1),
+        hasFailed(undefined, 1),
+      ],
+      [true, true, false, false, false, false],
+    );
   });
 
   it("a member that rejoined ignores responses to its previous incarnation", () => {

@@ -142,10 +142,17 @@ describe("a fork of a Raft cluster", () => {
     assertEquals(historyOf(log.state).sessions, []);
     for (let i = 1; i <= 40; i++) log.do({ type: "advance", past: i * 10_000 });
     const { gaps, sessions } = historyOf(log.state);
-    assertEquals([gaps.length, gaps.at(-1), sessions], [32, [390_000, 400_000], [[
-      "a~1",
-      session,
-    ]]]);
+    assertEquals(
+      [gaps.length, gaps.at(-1), sessions],
+      [
+        32,
+        [390_000, 400_000],
+        [[
+          "a~1",
+          session,
+        ]],
+      ],
+    );
   });
 
   it("is judged without an error for any history that a hello passes", async () => {

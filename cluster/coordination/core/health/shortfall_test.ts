@@ -81,10 +81,10 @@ describe("a shortfall", () => {
     join("d");
     assertEquals([settle(next), next.current(log.state).members], ["bc", 3]);
     next.dismiss(log.state, "b");
-    assertEquals([settle(next), /^"c" was.*remove it/.test(describeShortfall(log.state))], [
-      "c",
-      true,
-    ]);
+    assertEquals(
+      [settle(next), /^"c" was.*remove it/.test(describeShortfall(log.state))],
+      ["c", true],
+    );
     join("e");
     assertEquals([settle(next), next.current(log.state)], ["", undefined]);
     assertEquals(log.state.members.flatMap(({ shortfall }) => shortfall?.evicted ?? []), []);
@@ -107,9 +107,13 @@ describe("a shortfall", () => {
 
   it("is accepted from a peer only in its exact shape", () => {
     const good = { revision: 1, evicted: ["a"], members: 3, holders: 3 };
-    const changes = [{}, { revision: "1" }, { evicted: "a" }, { evicted: [1] }, {
-      evicted: Array(17).fill("a"),
-    }];
+    const changes = [
+      {},
+      { revision: "1" },
+      { evicted: "a" },
+      { evicted: [1] },
+      { evicted: Array(17).fill("a") },
+    ];
     assertEquals(changes.map((one) => isShortfall({ ...good, ...one })), [
       true,
       false,

@@ -37,9 +37,12 @@ describe("the reducer's assertions", () => {
 
   it("blame no command for a state that was stored broken", () => {
     for (
-      const damage of [{ inSync: [b] }, { leader: { ...leader, session: 1 } }, { minInSync: 0 }, {
-        recovering: true,
-      }]
+      const damage of [
+        { inSync: [b] },
+        { leader: { ...leader, session: 1 } },
+        { minInSync: 0 },
+        { recovering: true },
+      ]
     ) {
       const state = { ...before, partitions: [{ ...record, ...damage }] };
       assert(reduce(state, { type: "restore", id: "x", phase: "begin" }, 99).outcome.done);
@@ -64,9 +67,11 @@ describe("the reducer's assertions", () => {
       ["only by a report", { inSync: [a, b, { member: "c~1" }] }],
       ["keeps an in-sync replica", { inSync: [], leader: undefined }, { members: [] }],
       ["revokes its read lease", { inSync: [a] }],
-      ["revokes its read lease", { inSync: [a] }, {
-        revocations: [{ session: leader.session, partitions: [0] }],
-      }],
+      [
+        "revokes its read lease",
+        { inSync: [a] },
+        { revocations: [{ session: leader.session, partitions: [0] }] },
+      ],
       ["no session survives", {}, {}, bootstrap],
       ["waits for old leases", {}, { members: [] }, bootstrap],
       ["no leader survives", {}, restarted, bootstrap],

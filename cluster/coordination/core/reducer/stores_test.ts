@@ -40,11 +40,10 @@ describe("reduce() with stores", () => {
         replicas: [[0, addedVersion]],
         ...(expectedVersion !== undefined && { expectedVersion }),
       }).done;
-    assertEquals([copied(), copied(record().version - 1), copied(record().version)], [
-      false,
-      false,
-      true,
-    ]);
+    assertEquals(
+      [copied(), copied(record().version - 1), copied(record().version)],
+      [false, false, true],
+    );
     assertEquals(record().inSync.length, 3);
   });
 

@@ -68,9 +68,10 @@ describe("a new incarnation", () => {
     for (const id of ["a~2", "b~2"]) log.join(id, EMPTY);
     stop(log, "a~2");
     log.join("a~3", { ...DISK, origin: 1 });
-    assertEquals([record(log).inSync, holders(log)[1]], [[{ member: "a~3", addedVersion }], [
-      "b~1",
-    ]]);
+    assertEquals(
+      [record(log).inSync, holders(log)[1]],
+      [[{ member: "a~3", addedVersion }], ["b~1"]],
+    );
     const change = { partition: 0, expectedVersion: record(log).version, lead: "a~3" };
     log.do({ type: "assign", changes: [change], atMs: 0 });
     assertEquals(holders(log), [["a~3"], []]);
@@ -132,16 +133,22 @@ describe("a partition", () => {
     const { state } = stored("ab", "a");
     const depends = (changes, holder = {}) =>
       dependsOn(state, { inSync: replicas("a"), ...changes }, { ...state.members[0], ...holder });
-    assertEquals([
-      depends({ storeGeneration: 1 }, { durable: false }),
-      depends({ hasData: true }),
-      depends({ storeGeneration: 1, inSync: replicas("ab"), recovering: true }),
-    ], [true, true, true]);
-    assertEquals([
-      depends({}),
-      depends({ hasData: true }, { durable: false }),
-      depends({ storeGeneration: 1 }, { disk: undefined }),
-    ], [false, false, false]);
+    assertEquals(
+      [
+        depends({ storeGeneration: 1 }, { durable: false }),
+        depends({ hasData: true }),
+        depends({ storeGeneration: 1, inSync: replicas("ab"), recovering: true }),
+      ],
+      [true, true, true],
+    );
+    assertEquals(
+      [
+        depends({}),
+        depends({ hasData: true }, { durable: false }),
+        depends({ storeGeneration: 1 }, { disk: undefined }),
+      ],
+      [false, false, false],
+    );
   });
 
   it("names the live members that share its data with a disk", () => {
@@ -212,9 +219,12 @@ describe("a stand-in", () => {
       return [...repairs, ...moves].map(({ to }) => to);
     };
     const leaving = "permanently";
-    assertEquals([{}, { weight: 0 }, { leaving, ...DISK }, { leaving }].map(targets), [[], [], [], [
-      "a",
-    ]]);
+    assertEquals([{}, { weight: 0 }, { leaving, ...DISK }, { leaving }].map(targets), [
+      [],
+      [],
+      [],
+      ["a"],
+    ]);
   });
 });
 

@@ -30,11 +30,10 @@ describe("Rebalancer", () => {
     };
     const leave = { type: "leave", member: "c~1", returns: false };
     const drain = { type: "update", name: "c", profile: { weight: 0 } };
-    assertEquals([isRemoved(2, leave), isRemoved(3, leave), isRemoved(2, drain)], [
-      true,
-      false,
-      false,
-    ]);
+    assertEquals(
+      [isRemoved(2, leave), isRemoved(3, leave), isRemoved(2, drain)],
+      [true, false, false],
+    );
   });
 
   it("lets a member leave while the only one that could replace it is down, if enough stay in sync", () => {
@@ -72,11 +71,11 @@ describe("Rebalancer", () => {
     settle(log, control, 0);
     for (const id of ["b~1", "c~1"]) log.join(id);
     const [a, b, c] = log.state.members;
-    const members = [a, { ...b, awaitsShare: true }, {
-      ...c,
-      awaitsShare: true,
-      session: undefined,
-    }];
+    const members = [
+      a,
+      { ...b, awaitsShare: true },
+      { ...c, awaitsShare: true, session: undefined },
+    ];
     control.next({ ...log.state, members }, 1, 1);
     assertEquals(control.duePings(1), ["b"]);
   });

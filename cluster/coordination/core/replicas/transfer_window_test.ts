@@ -61,10 +61,11 @@ describe("TransferWindow", () => {
   it("otherwise pings only during transfers, less often once it knows a member, and forgets it afterwards", () => {
     const window = measured(80, 80, 80, 80);
     window.update(movesOf(1), 0);
-    assertEquals([99, 100, 1_000].map((nowMs) => window.duePings(nowMs)), [[], ["s0"], [
-      "b",
-      "s0",
-    ]]);
+    assertEquals([99, 100, 1_000].map((nowMs) => window.duePings(nowMs)), [
+      [],
+      ["s0"],
+      ["b", "s0"],
+    ]);
     window.update([], 1_000);
     assertEquals([window.duePings(12_000), window.update([], 12_000)], [[], 2]);
   });

@@ -3,9 +3,11 @@ import { assertEquals } from "@std/assert";
 import { describe, it } from "node:test";
 import { withRevocations } from "./revocations.ts";
 
-const members = [{ id: "a", session: { number: 1 } }, { id: "b", session: { number: 2 } }, {
-  id: "c",
-}];
+const members = [
+  { id: "a", session: { number: 1 } },
+  { id: "b", session: { number: 2 } },
+  { id: "c" },
+];
 const on = (names, more) => ({
   storeGeneration: 5,
   inSync: [...names].map((member) => ({ member, addedVersion: 3 })),

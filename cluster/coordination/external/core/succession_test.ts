@@ -9,7 +9,7 @@ function takenMs(observation: (nowMs: number) => Partial<Observation>): number |
   const usual = { available: true, slow: false, holder: "a", beat: 1, lost: false, others: true };
   return Array.from({ length: 100 }, (_, tick) => tick * 250).find((nowMs) =>
     succession.tick({ ...usual, role: "member", reachedMs: 0, ...observation(nowMs) }, nowMs) ===
-      "take"
+    "take"
   );
 }
 

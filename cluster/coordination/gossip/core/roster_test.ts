@@ -17,9 +17,9 @@ describe("MemberRoster", () => {
     const roster = new MemberRoster(60_000);
     const all = [peer("a", [9, 9]), peer("b", [1, 9]), peer("c", [1, 8]), peer("d", undefined)];
     const members = roster.update([...all, peer("e", [1, 8], true)], LAYOUT, 0);
-    assertEquals([members.map(({ name }) => name), roster.old.map(({ name }) => name)], [
-      ["a", "b"],
-      ["c", "d"],
-    ]);
+    assertEquals(
+      [members.map(({ name }) => name), roster.old.map(({ name }) => name)],
+      [["a", "b"], ["c", "d"]],
+    );
   });
 });

@@ -95,10 +95,13 @@ describe("salvage()", needs("read", "write"), () => {
     await tail("d", 7, { x: null, w: null });
     for (const paths of [["a", "d"], ["d", "a"]]) {
       const { values, deleted } = await run(paths);
-      assertEquals([values, deleted.map(({ store, key }) => store + key).sort()], [{ y: "1" }, [
-        "sw",
-        "sx",
-      ]]);
+      assertEquals(
+        [values, deleted.map(({ store, key }) => store + key).sort()],
+        [{ y: "1" }, [
+          "sw",
+          "sx",
+        ]],
+      );
     }
     write("c/data/log-1", [CLUSTER, make(0), set(1, "w", "1")]);
     for (const paths of [["a", "c"], ["c", "a"]]) {
@@ -182,9 +185,12 @@ describe("salvage()", needs("read", "write"), () => {
     write("a/aside/data-1/log-1", [CLUSTER, make(0), set(1, "k", "old")]);
     write("a/data/log-1", [CLUSTER, make(0, 7)]);
     const { values, earlier } = await run(["a/aside/data-1", "a"]);
-    assertEquals([values, earlier.map(({ source }) => basename(source.directory))], [{}, [
-      "data-1",
-    ]]);
+    assertEquals(
+      [values, earlier.map(({ source }) => basename(source.directory))],
+      [{}, [
+        "data-1",
+      ]],
+    );
     assertEquals((await run(["a/aside/data-1"])).values, { k: "old" });
   });
 

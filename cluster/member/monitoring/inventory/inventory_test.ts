@@ -59,12 +59,10 @@ describe("the inventory", () => {
     const { jobs: [{ runs, counts, nextMs }] } = await inventory();
     const failed = runs.find(({ outcome }) => outcome === "failed");
     assertEquals([runs.length, counts.failed, counts.done, nextMs % 5_000], [10, 1, count - 1, 0]);
-    assertEquals([failed.member, failed.durationMs, failed.startedMs, failed.error], [
-      worker.self.name,
-      300,
-      failed.dueMs,
-      "RangeError: twelfth".padEnd(200),
-    ]);
+    assertEquals(
+      [failed.member, failed.durationMs, failed.startedMs, failed.error],
+      [worker.self.name, 300, failed.dueMs, "RangeError: twelfth".padEnd(200)],
+    );
   });
 
   it("names holders and waiters, and only counts them without details", SLOW, async () => {
@@ -79,10 +77,13 @@ describe("the inventory", () => {
     await world.advance(1_000);
     const nowMs = runtimeOf(a).wallMs();
     const { locks: [lock], singletons: [task] } = await inventory();
-    assertEquals([lock.holder, Math.round((nowMs - lock.sinceMs) / 1_000), lock.waiters], ["b", 8, [
-      { member: "a", count: 1 },
-      { member: "c", count: 2 },
-    ]]);
+    assertEquals(
+      [lock.holder, Math.round((nowMs - lock.sinceMs) / 1_000), lock.waiters],
+      ["b", 8, [
+        { member: "a", count: 1 },
+        { member: "c", count: 2 },
+      ]],
+    );
     assertEquals([task.holder, ...task.waiters.map(({ member }) => member)].sort(), [
       "a",
       "b",
@@ -171,12 +172,10 @@ describe("the inventory", () => {
       done: 3,
       failedAttempts: 2,
     });
-    assertEquals([
-      unread.waiting,
-      unread.workers,
-      Math.round(unread.oldestReadyAgeMs / 1_000),
-      idle.name,
-    ], [50, 0, 22, "idle"]);
+    assertEquals(
+      [unread.waiting, unread.workers, Math.round(unread.oldestReadyAgeMs / 1_000), idle.name],
+      [50, 0, 22, "idle"],
+    );
     assert(unread.bytes > 50_000 && unread.bytes < 60_000);
     assert(
       found.memory.every(({ taskBytes, dataBytes }) =>
@@ -270,11 +269,10 @@ describe("an operator", () => {
     await world.advance(5_000);
     const list = (limit) => run({ type: "failedTasks", queue: "mail", limit });
     const [all, some] = [await list(200), await list(199)];
-    assertEquals([new Set(all.map(({ id }) => id)).size, some.length, some.at(-1)], [
-      200,
-      200,
-      null,
-    ]);
+    assertEquals(
+      [new Set(all.map(({ id }) => id)).size, some.length, some.at(-1)],
+      [200, 200, null],
+    );
     const counts = await run({ type: "retryFailed", queue: "mail" });
     await world.advance(5_000);
     assertEquals([counts.reduce((a, b) => a + b), seen], [200, [...range(100), ...range(100)]]);
@@ -303,11 +301,10 @@ describe("an operator", () => {
       [keys[1], true, 1],
     ]);
     const [some] = await run({ type: "objects", kind: "room", prefix: '"2', limit: 10 });
-    assertEquals([first.isTruncated, some.isTruncated, some.objects.map(({ key }) => key)], [
-      true,
-      false,
-      keys.slice(10, 20),
-    ]);
+    assertEquals(
+      [first.isTruncated, some.isTruncated, some.objects.map(({ key }) => key)],
+      [true, false, keys.slice(10, 20)],
+    );
   });
 
   it(

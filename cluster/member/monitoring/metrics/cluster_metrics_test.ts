@@ -134,12 +134,10 @@ describe("cluster.metricsRoutes()", () => {
     const json = await (await a.metricsRoutes().request("/metrics", {
       headers: { accept: "application/json" },
     })).json();
-    assertEquals([json.node_count, json.request_count, json.error_count, json.raft_state], [
-      2,
-      3,
-      2,
-      "Leader",
-    ]);
+    assertEquals(
+      [json.node_count, json.request_count, json.error_count, json.raft_state],
+      [2, 3, 2, "Leader"],
+    );
   });
 
   it(

@@ -245,10 +245,10 @@ describe("the root of api()", () => {
       ] as const
     ) {
       const { headers } = await app.request(path, accepting(accept));
-      assertEquals([headers.get("content-type")!.split(";")[0], headers.get("vary")], [
-        type,
-        "accept",
-      ]);
+      assertEquals(
+        [headers.get("content-type")!.split(";")[0], headers.get("vary")],
+        [type, "accept"],
+      );
     }
     assertEquals((await app.request("/ops/nothing/", accepting("text/html"))).status, 404);
     assertEquals((await app.request("/ops/status", { method: "POST" })).status, 405);
@@ -344,10 +344,13 @@ describe("EventJournal", () => {
       journal.add({ type: "partitionChange", detail }, 300, 300);
     }
     const texts = journal.upTo(Infinity).map(({ text }) => text);
-    assertEquals([texts.length, texts[0], texts.at(-1)], [
-      200,
-      "partition 101 lost all in-sync replicas",
-      "leaders changed for partitions 0, 1, 2, 3, 4, 5, 6, 7, and 292 more",
-    ]);
+    assertEquals(
+      [texts.length, texts[0], texts.at(-1)],
+      [
+        200,
+        "partition 101 lost all in-sync replicas",
+        "leaders changed for partitions 0, 1, 2, 3, 4, 5, 6, 7, and 292 more",
+      ],
+    );
   });
 });

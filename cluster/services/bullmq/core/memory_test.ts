@@ -87,17 +87,17 @@ describe("a BullMQ job on a full member", () => {
   it("loses a large result only at 145 %, and still completes and tells its listeners", () => {
     const result = JSON.stringify(LONG);
     for (
-      const [share, text, stored] of [[1.44, result, result], [1.45, result, NOT_STORED], [
-        2,
-        "1",
-        "1",
-      ]]
+      const [share, text, stored] of [
+        [1.44, result, result],
+        [1.45, result, NOT_STORED],
+        [2, "1", "1"],
+      ]
     ) {
       const partition = activeAt(share);
-      assertEquals([partition.run("setProgress", "1", text), partition.finish("1", { text })], [
-        null,
-        null,
-      ]);
+      assertEquals(
+        [partition.run("setProgress", "1", text), partition.finish("1", { text })],
+        [null, null],
+      );
       const { returnvalue, progress } = fieldsOf(partition, "1");
       assertEquals([returnvalue, progress, partition.ids("completed")], [stored, stored, ["1"]]);
       assertEquals(partition.events().at(-1)[1][5], text);
@@ -236,11 +236,10 @@ describe("a BullMQ queue on a full member", () => {
     assertEquals([claim(partition, { failed: { count: 1 } }), left()], [{}, "123456"]);
     partition.now.memory = memoryAt(1);
     assertEquals([claim(partition), left()], [{ hasMissed: true }, "3456"]);
-    assertEquals([claim(partition), claim(partition, { failed: { count: 1 } }), left()], [
-      {},
-      {},
-      "3456",
-    ]);
+    assertEquals(
+      [claim(partition), claim(partition, { failed: { count: 1 } }), left()],
+      [{}, {}, "3456"],
+    );
     partition.advance(1_000);
     claim(partition, { failed: { count: 2 } });
     assertEquals(left(), "56");
@@ -312,10 +311,10 @@ describe("the events of BullMQ", () => {
     assertEquals([partition.core.eventBytes, partition.entries.size], [0, 1]);
     partition.advance(-500);
     partition.failOver();
-    assertEquals([partition.core.eventBytes, partition.run("announce", "a", "a", "a")], [
-      0,
-      cursor,
-    ]);
+    assertEquals(
+      [partition.core.eventBytes, partition.run("announce", "a", "a", "a")],
+      [0, cursor],
+    );
     publish(partition, "q", 1);
     assertEquals([partition.events(cursor).length, partition.entries.size], [1, 1]);
   });

@@ -66,14 +66,15 @@ function randomCommand(int, nowMs) {
     ["addLog", id(), "row", int(3)],
     ["remove", id(), flag()],
     pick(["removeUnprocessedChildren", id()], ["removeParent", id()], ["enqueueAll", state, nowMs]),
-    pick(["clean", pick(...JOB_STATES), nowMs, 2, null], ["drain", flag(), null], [
-      "trimEvents",
-      5,
-    ]),
-    pick(["upsertScheduler", "s", { every: pick(10, 40) }, iteration(nowMs)], [
-      "removeScheduler",
-      "s",
-    ]),
+    pick(
+      ["clean", pick(...JOB_STATES), nowMs, 2, null],
+      ["drain", flag(), null],
+      ["trimEvents", 5],
+    ),
+    pick(
+      ["upsertScheduler", "s", { every: pick(10, 40) }, iteration(nowMs)],
+      ["removeScheduler", "s"],
+    ),
   );
   return [name, pick(...QUEUES), ...args];
 }
@@ -139,9 +140,14 @@ describe("BullmqPartition", () => {
   it("tells a claim that a later command of its batch has added a job", () => {
     const partition = new TestPartition();
     const claim = (queue) => ["claim", queue, { token: "t", nowMs: 1_000, lockMs: 1 }];
-    const responses = partition.batch([claim("q"), claim("r"), ["meta", "q"], ["addJobs", "q", [
-      newJob(),
-    ]]]);
+    const responses = partition.batch([
+      claim("q"),
+      claim("r"),
+      ["meta", "q"],
+      ["addJobs", "q", [
+        newJob(),
+      ]],
+    ]);
     assertEquals(responses, [[{ hasMissed: true }], [{}], [{}], [["1"]]]);
   });
 
@@ -230,10 +236,10 @@ describe("BullmqPartition", () => {
     assertEquals(partition.run("extendLock", "1", "t", 5_000), 1);
     partition.failOver();
     partition.advance(4_999);
-    assertEquals([partition.finish("1", {}, "other"), partition.finish("1")], [
-      FAILURE.otherLock,
-      null,
-    ]);
+    assertEquals(
+      [partition.finish("1", {}, "other"), partition.finish("1")],
+      [FAILURE.otherLock, null],
+    );
   });
 
   it("recovers a job without a lock at its second check, and fails one that stalls too often", () => {
@@ -282,11 +288,10 @@ describe("BullmqPartition", () => {
     const partition = new TestPartition();
     partition.add(4);
     const claim = () => partition.claim("t", { max: 2, durationMs: 100, nowMs: 0 });
-    assertEquals([partition.run("limiter", 0), claim().id, partition.run("limiter", 2)], [
-      -2,
-      "1",
-      0,
-    ]);
+    assertEquals(
+      [partition.run("limiter", 0), claim().id, partition.run("limiter", 2)],
+      [-2, "1", 0],
+    );
     partition.advance(40);
     assertEquals([claim().id, claim(), partition.run("limiter", 0)], ["2", { limitedMs: 60 }, 60]);
     partition.advance(60);
@@ -301,9 +306,10 @@ describe("BullmqPartition", () => {
       partition.advance(afterMs);
       return partition.add(1, { deduplication: { id: "x", ttl: 100, ...more }, delay: 9_000 })[0];
     };
-    assertEquals([add(0), add(99), add(1), add(99, { extend: true }), add(99), add(1)], [
-      ..."113336",
-    ]);
+    assertEquals(
+      [add(0), add(99), add(1), add(99, { extend: true }), add(99), add(1)],
+      [..."113336"],
+    );
     assertEquals([add(50, { replace: true }), add(49), add(1)], [..."779"]);
     assertEquals([add(50, { replace: true, extend: true }), add(99)], ["10", "10"]);
   });
@@ -314,17 +320,17 @@ describe("BullmqPartition", () => {
     partition.run("upsertScheduler", "s", { every: 10, startDate: 1_010 }, iteration(1_000));
     partition.add(1, { delay: 20, id: "later" });
     partition.now.memory = memoryAt(1);
-    assertEquals([...partition.add(1), ...partition.add(1, { id: "later" })], [
-      FAILURE.full,
-      "later",
-    ]);
+    assertEquals(
+      [...partition.add(1), ...partition.add(1, { id: "later" })],
+      [FAILURE.full, "later"],
+    );
     assertEquals(partition.run("upsertScheduler", "new", { every: 1 }, iteration(0)), FAILURE.full);
     assertEquals(partition.run("publish", "news", [], 10), FAILURE.full);
-    const pauses = [["setPaused", "new", true], ["setPaused", "q", true], [
-      "setPaused",
-      "q",
-      false,
-    ]];
+    const pauses = [
+      ["setPaused", "new", true],
+      ["setPaused", "q", true],
+      ["setPaused", "q", false],
+    ];
     assertEquals(partition.batch(pauses), [[FAILURE.full], [null], [null]]);
     partition.advance(20);
     assertEquals(partition.claim().id, "1");

@@ -75,9 +75,10 @@ export class ClientChannels implements Channels {
     { signal }: { readonly signal: AbortSignal | undefined },
   ): Promise<void> {
     this.#counts.set(channel, (this.#counts.get(channel) ?? 0) + 1);
-    await this.#session.request({ type: "channel", request: this.#announcement([channel]) }, {
-      signal,
-    });
+    await this.#session.request(
+      { type: "channel", request: this.#announcement([channel]) },
+      { signal },
+    );
   }
 
   unsubscribe(channel: string): void {

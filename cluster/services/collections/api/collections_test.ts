@@ -44,11 +44,10 @@ describe("lists and sets", () => {
       item: "b",
       score: -0.5,
     }]);
-    assertEquals([await set.has("k", ""), await set.has("k", "c"), await set.score("k", "c")], [
-      true,
-      false,
-      undefined,
-    ]);
+    assertEquals(
+      [await set.has("k", ""), await set.has("k", "c"), await set.score("k", "c")],
+      [true, false, undefined],
+    );
     for (const bounds of [{ min: Infinity }, { max: -Infinity }]) {
       assertEquals(await set.range("k", bounds), []);
     }
@@ -146,21 +145,27 @@ describe("lists and sets", () => {
     await plain.push("expires", [2]);
     await plain.push("large", range(100));
     await plain.shift("emptied", 1).then(() => plain.push("emptied", [2]));
-    assertEquals([await brief.touch("touched", { ttlMs: 5_000 }), await plain.touch("expires")], [
-      true,
-      true,
-    ]);
+    assertEquals(
+      [await brief.touch("touched", { ttlMs: 5_000 }), await plain.touch("expires")],
+      [true, true],
+    );
     await brief.touch("kept", { ttlMs: Infinity });
     await world.advance(1_500);
-    assertEquals([await plain.size("large"), await keysOf(plain)], [0, [
-      "emptied",
-      "kept",
-      "touched",
-    ]]);
+    assertEquals(
+      [await plain.size("large"), await keysOf(plain)],
+      [0, [
+        "emptied",
+        "kept",
+        "touched",
+      ]],
+    );
     await world.advance(5_000);
-    assertEquals([await keysOf(plain, { prefix: "k" }), await plain.push("touched", [2])], [[
-      "kept",
-    ], 1]);
+    assertEquals(
+      [await keysOf(plain, { prefix: "k" }), await plain.push("touched", [2])],
+      [[
+        "kept",
+      ], 1],
+    );
   });
 
   for (const how of ["delete", "clear", "expiry", "a capped push"]) {
@@ -279,14 +284,14 @@ describe("lists and sets", () => {
       }
       await assertRefused(set.add("seen", ["c"]), "full");
       assertEquals(await list.push("log", ["longer than the oldest"], { maxLength: 50 }), 50);
-      assertEquals([await set.add("seen", ["a"], { score: 5 }), await set.remove("seen", ["b"])], [
-        0,
-        1,
-      ]);
-      assertEquals([await list.shift("log", 1), await list.touch("log", { ttlMs: 9_000 })], [
-        [1],
-        true,
-      ]);
+      assertEquals(
+        [await set.add("seen", ["a"], { score: 5 }), await set.remove("seen", ["b"])],
+        [0, 1],
+      );
+      assertEquals(
+        [await list.shift("log", 1), await list.touch("log", { ttlMs: 9_000 })],
+        [[1], true],
+      );
       assertEquals(await lists(a, "other").push("k", [1]), 1);
     });
   }

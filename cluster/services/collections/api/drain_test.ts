@@ -29,10 +29,10 @@ describe("peek and drop", () => {
       await next.drop("mail", { through: (await next.peek("mail", { limit: 4 })).through });
       await next.push("mail", range(100));
       world.crash(a.leader("").name);
-      assertEquals([await late.drop("mail", { through }), await next.drop("mail", { through })], [
-        6,
-        0,
-      ]);
+      assertEquals(
+        [await late.drop("mail", { through }), await next.drop("mail", { through })],
+        [6, 0],
+      );
       assertEquals((await next.peek("mail", { limit: 2 })).items, [10, 11]);
     });
   }
@@ -51,10 +51,10 @@ describe("peek and drop", () => {
       assertEquals(await outbox.drop(key, { through: before[key].through }), 0);
       const [{ items, through }] = await Promise.all([outbox.peek(key), outbox.push(key, [-1])]);
       assertEquals([items, await outbox.drop(key, { through })], [range(length), length]);
-      assertEquals([await outbox.range(key), await outbox.expiresAt(key)], [
-        [-1],
-        before[key].deadline,
-      ]);
+      assertEquals(
+        [await outbox.range(key), await outbox.expiresAt(key)],
+        [[-1], before[key].deadline],
+      );
     }
   });
 

@@ -309,11 +309,10 @@ describe("a set", () => {
     const partition = new TestPartition(), { entries } = partition.replica;
     const add = (items) => ({ type: "add", items, score: 1 });
     partition.run(SET, add(range(32)));
-    assertEquals([
-      entries.size,
-      partition.grows(SET, add(["1"])),
-      partition.grows(SET, add(["1", "x"])),
-    ], [1, false, true]);
+    assertEquals(
+      [entries.size, partition.grows(SET, add(["1"])), partition.grows(SET, add(["1", "x"]))],
+      [1, false, true],
+    );
     partition.run(SET, add(["x"]));
     assertEquals(entries.size, 34);
     for (const [length, addedEntries] of [[1_016, 1], [1_017, 2]]) {
@@ -369,10 +368,10 @@ describe("a load", () => {
       assertEquals(partition.run(SET, { ...add, items: range(40) }), "40");
       partition.failOver();
       while (partition.sweep() > 0);
-      assertEquals([partition.run(SET, { type: "size" }), partition.replica.entries.size], [
-        "40",
-        41,
-      ]);
+      assertEquals(
+        [partition.run(SET, { type: "size" }), partition.replica.entries.size],
+        ["40", 41],
+      );
     }
   });
 
@@ -380,10 +379,10 @@ describe("a load", () => {
     const partition = new TestPartition();
     partition.append([[LIST, '{"body":7,"head":5000000}']]);
     partition.failOver();
-    assertEquals([partition.run(LIST, { type: "push", items: ["1"] }), partition.sweep()], [
-      "1",
-      0,
-    ]);
+    assertEquals(
+      [partition.run(LIST, { type: "push", items: ["1"] }), partition.sweep()],
+      ["1", 0],
+    );
     partition.failOver();
     assertEquals(partition.run(LIST, { type: "slice", start: 0 }), "1");
   });
@@ -466,9 +465,9 @@ describe("the decoders", () => {
       undefined,
       undefined,
     ]);
-    assertEquals([
-      parseCommand("p ", "set"),
-      parseCommand('{"type":"touch","ttlMs":9e15}', "set"),
-    ], [undefined, undefined]);
+    assertEquals(
+      [parseCommand("p ", "set"), parseCommand('{"type":"touch","ttlMs":9e15}', "set")],
+      [undefined, undefined],
+    );
   });
 });

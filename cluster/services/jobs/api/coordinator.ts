@@ -49,9 +49,12 @@ export function coordinator(cluster: Cluster): RunCoordinator {
       const timeoutMs = Math.min(CALL_TIMEOUT_MS, Math.max(MIN_TIMEOUT_MS, ttlMs));
       if (early.isHolding) await early.hold(() => {});
       const by = running(ACTION).uniqueName();
-      return await requestLeaderOf<boolean>(cluster, ACTION, { type: "claim", name, ttlMs, by }, {
-        timeoutMs,
-      });
+      return await requestLeaderOf<boolean>(
+        cluster,
+        ACTION,
+        { type: "claim", name, ttlMs, by },
+        { timeoutMs },
+      );
     },
   });
 }

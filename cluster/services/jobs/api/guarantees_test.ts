@@ -94,9 +94,10 @@ describe("guarantees of jobs, locks and elect()", () => {
     await members.world.advance(15_000);
     once(leader, "x", EACH_SECOND, () => {});
     await members.world.advance(1_000);
-    assertEquals([members.namesLogged("was lost"), members.namesLogged("were missed")], [["x"], [
-      "x",
-    ]]);
+    assertEquals(
+      [members.namesLogged("was lost"), members.namesLogged("were missed")],
+      [["x"], ["x"]],
+    );
   });
 
   it("a job whose runs a fast clock has used up waits, and the log says so", SLOW, async () => {

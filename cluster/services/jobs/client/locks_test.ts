@@ -415,11 +415,10 @@ describe("client.exclusive", { ...needs("net", "env", "sys"), ...SLOW }, () => {
 
     const [heeded, other] = [await client.acquire("heeded"), await client.acquire("other")];
     const { closing } = heeded, closed = client.close();
-    assertEquals([closing.aborted, heeded.signal.aborted, other.signal.aborted], [
-      true,
-      false,
-      true,
-    ]);
+    assertEquals(
+      [closing.aborted, heeded.signal.aborted, other.signal.aborted],
+      [true, false, true],
+    );
     await Promise.all([heeded.release(), other.release(), closed]);
   });
 });

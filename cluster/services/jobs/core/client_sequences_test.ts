@@ -21,11 +21,12 @@ describe("the sequence numbers of a partition's clients", () => {
   it("are deleted in batches once their clients have been idle for the retention period", () => {
     const table = new ClientSequences(new Map(), 0);
     for (
-      const [client, sequence, now] of [["c", 1, 0], ["a", 1, 0], ["b", 1, 10_000], [
-        "c",
-        2,
-        10_001,
-      ]]
+      const [client, sequence, now] of [
+        ["c", 1, 0],
+        ["a", 1, 0],
+        ["b", 1, 10_000],
+        ["c", 2, 10_001],
+      ]
     ) {
       table.record([client, sequence], now);
     }

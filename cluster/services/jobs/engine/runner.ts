@@ -219,9 +219,11 @@ export class Runner {
       if (signal.aborted) return "lost";
       hold.error = wordOf(error).slice(0, MAX_ERROR_LENGTH).toWellFormed();
       if (error instanceof RunTimeout) hold.abort(error);
-      else {hold.abort(
+      else {
+        hold.abort(
           new ClusterError("gone", `The ${KIND_LABELS[kind]} has failed`, { cause: error }),
-        );}
+        );
+      }
       if (kind === "duty") await pauseAtMost(this.#context.clock, RESTART_DELAY_MS, stopped);
       return "failed";
     }

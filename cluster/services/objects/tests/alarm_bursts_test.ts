@@ -96,10 +96,10 @@ describe("objects: alarms that are due together", () => {
   };
   for (const [subject, leave] of Object.entries(departures)) {
     it(`are left to the next owner by ${subject}, which cuts no handler`, async () => {
-      const { env, seen, names } = await mailers({ alarmConcurrency: 2 }, {
-        members: 3,
-        workMs: 7_000,
-      });
+      const { env, seen, names } = await mailers(
+        { alarmConcurrency: 2 },
+        { members: 3, workMs: 7_000 },
+      );
       await env.k.plan(["first"], env.nowMs);
       await env.advance(3_000);
       await env.k.plan(numbers(5), env.nowMs);

@@ -27,10 +27,13 @@ describe("objects: alarms", () => {
   it("fire once and in time, wake an object, follow a move, and can be rescheduled or cancelled", async () => {
     const { env, fired } = await clocks();
     for (
-      const [name, afterMs] of [["b", 100], ["b", 3_000], ["a", 1_500], ["no", 900], [
-        "again",
-        50,
-      ]] as const
+      const [name, afterMs] of [
+        ["b", 100],
+        ["b", 3_000],
+        ["a", 1_500],
+        ["no", 900],
+        ["again", 50],
+      ] as const
     ) {
       await env.k.set(name, afterMs);
     }

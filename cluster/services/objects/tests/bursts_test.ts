@@ -53,10 +53,10 @@ describe("a burst of calls to one object", () => {
     const calls = env.members.flatMap((one) =>
       range(2_000).map((i) => one.get("k").work([one.name, i]))
     );
-    assertEquals([new Set(await reasonsOf(env, calls)), seen.peak], [
-      new Set(["done"]),
-      MAX_REQUESTS,
-    ]);
+    assertEquals(
+      [new Set(await reasonsOf(env, calls)), seen.peak],
+      [new Set(["done"]), MAX_REQUESTS],
+    );
     for (const { name } of env.members) {
       assertEquals(seen.labels.flatMap(([from, i]) => from === name ? i : []), range(2_000));
     }
@@ -82,9 +82,12 @@ describe("a burst of calls to one object", () => {
     assertEquals(reasons, range(3_000).map((i) => i < 2_000 ? "done" : "overloaded"));
     const calls = range(1_000).map(() => env.k.work());
     await env.advance(100);
-    assertEquals([await reasonsOf(env, [env.third.get("k").work()]), seen.labels.length], [[
-      "overloaded",
-    ], 3_000]);
+    assertEquals(
+      [await reasonsOf(env, [env.third.get("k").work()]), seen.labels.length],
+      [[
+        "overloaded",
+      ], 3_000],
+    );
     await Promise.all(calls);
   });
 

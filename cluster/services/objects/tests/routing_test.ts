@@ -64,10 +64,13 @@ describe("objects: routing", () => {
         [gateway, third].map((one) => one.get("k").fetch(request())),
       )
     ) {
-      assertEquals([response.status, await response.json()], [503, {
-        reason: "noOwner",
-        outcome: "not-done",
-      }]);
+      assertEquals(
+        [response.status, await response.json()],
+        [503, {
+          reason: "noOwner",
+          outcome: "not-done",
+        }],
+      );
     }
     assertEquals(Math.floor((env.nowMs - nowMs) / 1_000), 10);
     for (const restore of restores) assertLessOrEqual(restore(), 40);

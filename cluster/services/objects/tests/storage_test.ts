@@ -117,10 +117,10 @@ describe("objects: storage", () => {
     );
     for (const remote of remotes) await remote.write();
     await env.move(env.third);
-    assertEquals(await Promise.all(remotes.map(({ read }) => read())), [["cart", 4], [
-      "wishlist",
-      8,
-    ]]);
+    assertEquals(await Promise.all(remotes.map(({ read }) => read())), [
+      ["cart", 4],
+      ["wishlist", 8],
+    ]);
   });
 
   it("a short body is sent with its head, and waits for no later write", async () => {

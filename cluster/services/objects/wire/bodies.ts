@@ -57,10 +57,10 @@ export class IncomingBody {
    */
   body(): BodyInit {
     if (this.#isWhole) return joined(this.#chunks) as Uint8Array<ArrayBuffer>;
-    return new ReadableStream<Uint8Array>({
-      pull: (controller) => this.#pull(controller),
-      cancel: () => this.cancel(),
-    }, { highWaterMark: 0 });
+    return new ReadableStream<Uint8Array>(
+      { pull: (controller) => this.#pull(controller), cancel: () => this.cancel() },
+      { highWaterMark: 0 },
+    );
   }
 
   async #pull(controller: ReadableStreamDefaultController<Uint8Array>): Promise<void> {

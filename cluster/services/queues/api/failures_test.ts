@@ -155,10 +155,10 @@ describe("a queue under failures", () => {
     await world.advance(100, stall.resolve());
     assertEquals(await queue(a, "q").stats(), { ...EMPTY, active: 1, waiting: 1 });
     await world.advance(100, started[0].finish());
-    assertEquals(started.map(({ data, attempt }) => [data, attempt]), [["other", 1], [
-      "stalled",
-      1,
-    ]]);
+    assertEquals(started.map(({ data, attempt }) => [data, attempt]), [
+      ["other", 1],
+      ["stalled", 1],
+    ]);
   });
 });
 

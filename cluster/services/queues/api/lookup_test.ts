@@ -35,11 +35,10 @@ describe("a queue's get", () => {
     await world.advance(5_000);
     await world.advance(100, started[1].fail(new RangeError("second")));
     const { error, failure } = await tasks.get(id);
-    assertEquals([await status(), error, failure.name], [
-      ["failed", 2],
-      "RangeError: second",
-      "RangeError",
-    ]);
+    assertEquals(
+      [await status(), error, failure.name],
+      [["failed", 2], "RangeError: second", "RangeError"],
+    );
     await tasks.retry(id);
     await world.advance(100);
     await world.advance(100, started[2].finish());

@@ -194,11 +194,10 @@ describe("queue", () => {
     assert(Math.abs(failedAt - runtimeOf(a).wallMs()) < 20_000);
     assert(warnings.includes("a task failed"));
     isBroken = false;
-    assertEquals([await mail.retry("1"), await mail.retry("1"), await mail.retry("none")], [
-      true,
-      false,
-      false,
-    ]);
+    assertEquals(
+      [await mail.retry("1"), await mail.retry("1"), await mail.retry("none")],
+      [true, false, false],
+    );
     await world.advance(100);
     assertEquals([runs.at(-1).data, runs.at(-1).attempt, await mail.stats()], ["bad", 1, EMPTY]);
   });
@@ -246,10 +245,10 @@ describe("queue", () => {
     await world.advance(100);
     started[0].signal.addEventListener("abort", () => assert(false));
     await world.advance(500);
-    assertEquals([started[0].signal.reason.name, started[1].signal.aborted], [
-      "TimeoutError",
-      false,
-    ]);
+    assertEquals(
+      [started[0].signal.reason.name, started[1].signal.aborted],
+      ["TimeoutError", false],
+    );
     assert(started[1].token > started[0].token);
     started[0].finish();
     await world.advance(100);
@@ -333,9 +332,13 @@ describe("queue", () => {
       await assertRejects(() => mail.retry(name), TypeError, "'id'");
     }
     for (
-      const options of [{ backoffMs: -1 }, { priority: 0.5 }, { delayMs: NaN }, {
-        backoffMs: Infinity,
-      }, { attempts: 0 }]
+      const options of [
+        { backoffMs: -1 },
+        { priority: 0.5 },
+        { delayMs: NaN },
+        { backoffMs: Infinity },
+        { attempts: 0 },
+      ]
     ) {
       await assertRejects(() => mail.add(1, options), RangeError, Object.keys(options)[0]);
     }

@@ -29,9 +29,12 @@ describe("the data of a task", () => {
       send = () => {};
     }
     for (
-      const value of [new Mail(), [Object("a")], {
-        id: { toJSON: () => new Mail() },
-      }, { toJSON: () => null }]
+      const value of [
+        new Mail(),
+        [Object("a")],
+        { id: { toJSON: () => new Mail() } },
+        { toJSON: () => null },
+      ]
     ) {
       assertEquals(decodeMutable(encodeData(value)), JSON.parse(JSON.stringify(value)));
     }
@@ -117,10 +120,10 @@ describe("the policy of a queue", () => {
     const options = fc.oneof(
       fc.dictionary(fc.constantFrom("keepResultMs", "keepFailedMs", "maxBytes"), number),
       fc.record({
-        perKey: fc.record({
-          concurrency: number,
-          rate: fc.record({ limit: number, windowMs: number }),
-        }, { requiredKeys: [] }),
+        perKey: fc.record(
+          { concurrency: number, rate: fc.record({ limit: number, windowMs: number }) },
+          { requiredKeys: [] },
+        ),
       }),
     );
     await fc.assert(
@@ -134,9 +137,13 @@ describe("the policy of a queue", () => {
       RUNS,
     );
     for (
-      const policy of [null, { rate: null }, { rate: { limit: 1 } }, { concurrency: 0 }, {
-        keepFailedMs: -1,
-      }]
+      const policy of [
+        null,
+        { rate: null },
+        { rate: { limit: 1 } },
+        { concurrency: 0 },
+        { keepFailedMs: -1 },
+      ]
     ) assert(!isQueuePolicy(policy));
   });
 });

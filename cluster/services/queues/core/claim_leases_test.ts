@@ -21,10 +21,10 @@ describe("a leader's lease on a claim", () => {
       false,
       true,
     ]);
-    assertEquals([expiry.renew(claim, 6, "silent"), expiry.renew(claim, 7, "exited")], [
-      false,
-      false,
-    ]);
+    assertEquals(
+      [expiry.renew(claim, 6, "silent"), expiry.renew(claim, 7, "exited")],
+      [false, false],
+    );
     assert(expiry.isAbandoned(claim, "silent"));
     assert(expiry.renew(claim, 7, "silent"));
     assert(!expiry.isAbandoned(claim, "silent"));
@@ -35,11 +35,10 @@ describe("a leader's lease on a claim", () => {
   it("does not run while the leader is paused or has no lease", () => {
     const expiry = new ClaimExpiry();
     checkAt(expiry, 0);
-    assertEquals([
-      checkAt(expiry, 60_000),
-      checkAt(expiry, 61_000, "silent", false),
-      checkAt(expiry, 61_500),
-    ], [false, false, true]);
+    assertEquals(
+      [checkAt(expiry, 60_000), checkAt(expiry, 61_000, "silent", false), checkAt(expiry, 61_500)],
+      [false, false, true],
+    );
   });
 
   it("outlasts that of a client whose clock is 10 % slow, whichever renewals get through", async () => {

@@ -41,9 +41,10 @@ class Partition {
   }
 
   run(command) {
-    const { writes, result } = this.queues.step({ queue: "q", ...command }, {
-      wallMs: this.wallMs,
-    });
+    const { writes, result } = this.queues.step(
+      { queue: "q", ...command },
+      { wallMs: this.wallMs },
+    );
     for (const [key, text] of writes) this.replica.entries.apply(key, text, 1);
     return { writes, result: JSON.parse(result) };
   }
@@ -149,10 +150,11 @@ describe("the commands of a queue", () => {
   });
 
   it("are rejected if any one field is invalid", () => {
-    const others = [{ type: "cancel", session: 1, id: 1 }, { type: "failed", cursor: 0 }, {
-      type: "find",
-      id: "a",
-    }];
+    const others = [
+      { type: "cancel", session: 1, id: 1 },
+      { type: "failed", cursor: 0 },
+      { type: "find", id: "a" },
+    ];
     for (const fields of [ADD, BATCH, CLAIM, CRASH, ...others]) {
       const command = { queue: "q", ...fields };
       assertEquals(decodeCommand(encodeCommand(command)), command);

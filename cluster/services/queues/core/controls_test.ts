@@ -38,13 +38,10 @@ for (const failsOver of [false, true]) {
       assertEquals([q.claim(), under({ concurrency: 3 })], ["a1", "a2 a3"]);
       q.end("a1 a3", "done");
       const rate = (limit, windowMs) => under({ concurrency: 9, rate: { limit, windowMs } });
-      assertEquals([under({}), rate(1, 99), rate(2, 99), q.claimAfter(50), rate(2, 9)], [
-        "",
-        "a4",
-        "a5",
-        "",
-        "a6",
-      ]);
+      assertEquals(
+        [under({}), rate(1, 99), rate(2, 99), q.claimAfter(50), rate(2, 9)],
+        ["", "a4", "a5", "", "a6"],
+      );
     });
 
     it("limit the rate of each key, also of one that had no task in between", () => {
@@ -135,12 +132,10 @@ for (const failsOver of [false, true]) {
         assert(!q.read(stateKey("q", "z")).includes("details"));
         if (full.isFull) continue;
         const replace = (data) => q.add("w", { onDuplicate: "replace", data });
-        assertEquals([q.add("new"), q.add("w"), replace("2"), replace("22")], [
-          "full",
-          null,
-          null,
-          "full",
-        ]);
+        assertEquals(
+          [q.add("new"), q.add("w"), replace("2"), replace("22")],
+          ["full", null, null, "full"],
+        );
       }
     });
   });

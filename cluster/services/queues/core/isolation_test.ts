@@ -30,11 +30,10 @@ describe("the isolation of suspects", () => {
     const { isolation, other, permit, scopeAt } = withTurn();
     isolation.drain(permit, 100);
     isolation.withdraw(other);
-    assertEquals([scopeAt(599), scopeAt(600, other), scopeAt(600)], [
-      undefined,
-      undefined,
-      "suspect",
-    ]);
+    assertEquals(
+      [scopeAt(599), scopeAt(600, other), scopeAt(600)],
+      [undefined, undefined, "suspect"],
+    );
     isolation.drain(permit, 600);
     other.isBusy = false;
     assertEquals(scopeAt(601), "alone");

@@ -12,9 +12,10 @@ import { PartitionQueues } from "./partition_queues.ts";
 const small = (max) => fc.integer({ min: 1, max });
 const name = fc.constantFrom("a", "b", "a\0k", "b\0k", "c\0k", "a\0l");
 const of = (type, fields) =>
-  fc.record({ type: fc.constant(type), queue: fc.constantFrom("q", "r"), ...fields }, {
-    noNullPrototype: true,
-  });
+  fc.record(
+    { type: fc.constant(type), queue: fc.constantFrom("q", "r"), ...fields },
+    { noNullPrototype: true },
+  );
 const report = fc.oneof(
   fc.tuple(name, small(12), fc.constantFrom("done", "released")),
   fc.tuple(name, small(12), fc.constant("failed"), fc.string()),
@@ -31,12 +32,15 @@ const add = of("add", {
     { requiredKeys: [] },
   ).map((options) => ({ ...fields, ...options }))
 );
-const policy = fc.record({
-  concurrency: small(3),
-  rate: fc.record({ limit: small(2), windowMs: fc.constant(85) }),
-  keepResultMs: small(100),
-  keepFailedMs: small(100),
-}, { requiredKeys: [] });
+const policy = fc.record(
+  {
+    concurrency: small(3),
+    rate: fc.record({ limit: small(2), windowMs: fc.constant(85) }),
+    keepResultMs: small(100),
+    keepFailedMs: small(100),
+  },
+  { requiredKeys: [] },
+);
 const claim = of("claim", { session: small(2), id: small(2), limit: small(3) });
 const command = fc.oneof(
   add,

@@ -37,11 +37,10 @@ describe("the database as a replica", () => {
     const one = filled();
     one.replicatedIndex = 30;
     for (let at = 0; at < 20; at++) one.append([[`s\0${at}`, "2"]]);
-    assertEquals([one.drain(), one.tables.headerOf(0).position, one.core.offeredIndex], [
-      3,
-      30,
-      30,
-    ]);
+    assertEquals(
+      [one.drain(), one.tables.headerOf(0).position, one.core.offeredIndex],
+      [3, 30, 30],
+    );
   });
 
   it("keeps a follower out of sync until it has what the database may have", () => {
@@ -89,11 +88,10 @@ describe("the database as a replica", () => {
     one.fence();
     assertEquals(one.write({ mayCopy: false }), undefined);
     while (one.write() && one.core.isCopying) {
-      assertEquals([one.load().replica.entries.size, one.core.needsRepair, one.core.duePurge], [
-        20,
-        true,
-        undefined,
-      ]);
+      assertEquals(
+        [one.load().replica.entries.size, one.core.needsRepair, one.core.duePurge],
+        [20, true, undefined],
+      );
       assert(one.tables.headerOf(0).hasGarbage);
     }
     assertNotEquals(one.tables.headerOf(0).copy, copy);
@@ -118,11 +116,10 @@ describe("the database as a replica", () => {
     const one = filled(20, false);
     assert(one.commit());
     one.write();
-    assertEquals([one.append([["s\0k", "1"]]), one.core.isRequired, one.core.needsRepair], [
-      false,
-      false,
-      false,
-    ]);
+    assertEquals(
+      [one.append([["s\0k", "1"]]), one.core.isRequired, one.core.needsRepair],
+      [false, false, false],
+    );
     one.write({ isResponseLost: true });
     assert(one.commit());
     one.drain();
@@ -151,10 +148,13 @@ describe("the database as a replica", () => {
     assert(one.tables.contents.get(0).head.header.length < 2_000 && rowCount(one) > 50);
     one.core.purged(0);
     for (
-      const [timeMs, isDue] of [[59_999, false], [60_000, true], [RETENTION_MS - 1, true], [
-        RETENTION_MS,
-        true,
-      ], [1e6, false]]
+      const [timeMs, isDue] of [
+        [59_999, false],
+        [60_000, true],
+        [RETENTION_MS - 1, true],
+        [RETENTION_MS, true],
+        [1e6, false],
+      ]
     ) {
       one.timeMs = timeMs;
       one.append([]);
@@ -171,12 +171,10 @@ describe("the database as a replica", () => {
     const one = filled();
     one.replica.log.reset({ position: 19 + MAX_POSITION_LAG / 2, epoch: 1 });
     one.fence();
-    assertEquals([one.append([]), one.append([]), one.drain(), one.commit()], [
-      true,
-      false,
-      1,
-      true,
-    ]);
+    assertEquals(
+      [one.append([]), one.append([]), one.drain(), one.commit()],
+      [true, false, 1, true],
+    );
   });
 
   it("a load skips and deletes expired and excluded rows, and continues beyond all positions", () => {
@@ -187,12 +185,10 @@ describe("the database as a replica", () => {
     one.exclude("t\0");
     const { replica, tables } = one.load({ wallMs: 1_000 });
     const { position, epoch, policy } = tables.headerOf(0);
-    assertEquals([replica.entries.size, rowCount({ tables }), replica.timeMs, replica.isComplete], [
-      2,
-      2,
-      5,
-      true,
-    ]);
+    assertEquals(
+      [replica.entries.size, rowCount({ tables }), replica.timeMs, replica.isComplete],
+      [2, 2, 5, true],
+    );
     assertEquals([position, epoch, policy], [2 + MAX_POSITION_LAG, 1_000, 2]);
     assertEquals([replica.log.commitIndex, replica.persistedIndex], [position, position]);
     assertEquals(
@@ -224,13 +220,15 @@ describe("the database as a replica", () => {
         if (random() < 0.5) append(step);
         else if (random() < 0.7) {
           one.write({ mayCopy: random() < 0.7, isResponseLost: random() < 0.1 });
-        } else {pick([
+        } else {
+          pick([
             () => one.elect(),
             () => one.replica.log.trim(0, 0, Infinity),
             () => one.exclude(...["t\0", "cache\0"].filter(() => random() < 0.5)),
             () => backup = one.tables.contents,
             () => (one.tables.contents = backup, one.fence()),
-          ])();}
+          ])();
+        }
         if (step % 20 > 0) continue;
         one.drain();
         assert(one.commit(), `seed ${seed}`);

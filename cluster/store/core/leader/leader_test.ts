@@ -80,11 +80,17 @@ describe("a partition's leader", () => {
     const results = leader.request(operation("set", KEY, "1"), ["client", 1, 1]);
     leader.exchange("b", newReplica());
     leader.nowMs = 1_201;
-    assertEquals([results, leader.step({ type: "heartbeat" })], [[], [{
-      type: "demote",
-      replica: "c",
-      version: 1,
-    }]]);
+    assertEquals(
+      [results, leader.step({ type: "heartbeat" })],
+      [
+        [],
+        [{
+          type: "demote",
+          replica: "c",
+          version: 1,
+        }],
+      ],
+    );
     leader.step({
       type: "assignment",
       assignment: { ...leader.core.replicator.assignment, ...PAIR, version: 2, lagging: ["c"] },
@@ -105,9 +111,10 @@ describe("a partition's leader", () => {
     const leader = new TestLeader(newReplica());
     const results = leader.request(operation("set", KEY, "1"), ["client", 1, 1]);
     leader.exchange("b", follower);
-    assertEquals([results, leader.request(operation("get", KEY))], [[REFUSED.interrupted], [
-      REFUSED.notLeader,
-    ]]);
+    assertEquals(
+      [results, leader.request(operation("get", KEY))],
+      [[REFUSED.interrupted], [REFUSED.notLeader]],
+    );
   });
 
   it("commits the deletion of an expired entry before it reports it absent", () => {

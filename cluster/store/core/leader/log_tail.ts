@@ -85,7 +85,7 @@ export class LogTail {
     if (isNamed(client)) return false;
     if (
       request[1] <=
-        (this.#highest.get(client) ?? this.replica.deduplication.highestSequence(client))
+      (this.#highest.get(client) ?? this.replica.deduplication.highestSequence(client))
     ) return false;
     this.#highest.set(client, request[1]);
     return true;

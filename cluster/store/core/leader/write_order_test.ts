@@ -16,9 +16,14 @@ const stamp = (fields) => ({
 describe("WriteOrder", () => {
   it("admits only its epoch, and no generation below a client's highest", () => {
     const order = new WriteOrder(7);
-    const attempts = [{ epoch: 6 }, { epoch: 8 }, { generation: 1 }, { generation: 1 }, {}, {
-      client: "b",
-    }];
+    const attempts = [
+      { epoch: 6 },
+      { epoch: 8 },
+      { generation: 1 },
+      { generation: 1 },
+      {},
+      { client: "b" },
+    ];
     assertEquals(attempts.map((one) => order.admit(stamp(one), 0)), [
       false,
       false,

@@ -15,11 +15,10 @@ const keptMiB = (sizes, hasDisk = true, lags = true) =>
 describe("the retained log", () => {
   it("grows with the data only for a lagging replica on a disk", () => {
     const sizes = { data: 600 };
-    assertEquals([keptMiB(sizes), keptMiB(sizes, false), keptMiB(sizes, true, false)], [
-      512,
-      64,
-      64,
-    ]);
+    assertEquals(
+      [keptMiB(sizes), keptMiB(sizes, false), keptMiB(sizes, true, false)],
+      [512, 64, 64],
+    );
     assertEquals([1, 100].map((data) => keptMiB({ data })), [64, 100]);
   });
 

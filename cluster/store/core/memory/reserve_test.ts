@@ -20,10 +20,10 @@ function largeOf(namespaces, queues = {}) {
 describe("the reserve", () => {
   it("excludes each consumer of an eighth of the budget", () => {
     const object = groupOf("object", "cart", "1");
-    const large = largeOf({ "a\0": 125, "b\0": 124, [namespaceOf(object)]: 200 }, {
-      a: 124,
-      b: 500,
-    });
+    const large = largeOf(
+      { "a\0": 125, "b\0": 124, [namespaceOf(object)]: 200 },
+      { a: 124, b: 500 },
+    );
     assertEquals(large.map(describeConsumer), ['the store "a"', "object storage", 'the queue "b"']);
     const small = ["b\0k", "new\0k", `${CLAIMS}b\0k`, `${TASKS}a\0`, `${TASKS}bb\0k`];
     const others = ["a\0k", `${CLAIMS}a\0k`, object, `${TASKS}b\0`, `${TASK_RESULTS}b\0k`, TASKS];
@@ -45,12 +45,11 @@ describe("the reserve", () => {
   it("reaches to 145 % while BullMQ is large", () => {
     const isOpen = (bullmq, total) =>
       largeOf({ [BULLMQ_NAMESPACE]: bullmq, "a\0": 600, "b\0": total - 600 - bullmq }) !==
-        undefined;
-    assertEquals([isOpen(124, 1_200), isOpen(125, 1_449), isOpen(125, 1_450)], [
-      false,
-      true,
-      false,
-    ]);
+      undefined;
+    assertEquals(
+      [isOpen(124, 1_200), isOpen(125, 1_449), isOpen(125, 1_450)],
+      [false, true, false],
+    );
   });
 
   it("excludes BullMQ's large queues, and its small ones once they crowd it together", () => {
@@ -63,14 +62,20 @@ describe("the reserve", () => {
       }
       return managedPressuresOf(usage, 1_000)?.bullmq;
     };
-    assertEquals([pressureOf(749, { a: 700 }), pressureOf(750, { a: 125, b: 124, c: 400 })], [
-      undefined,
-      { share: 0.75, large: ["c", "a"], isCrowded: false },
-    ]);
+    assertEquals(
+      [pressureOf(749, { a: 700 }), pressureOf(750, { a: 125, b: 124, c: 400 })],
+      [undefined, { share: 0.75, large: ["c", "a"], isCrowded: false }],
+    );
     const small = { a: 100, b: 25 }, mixed = { ...small, large: 500 };
-    const cases = [[1_199, small], [1_200, small], [1_349, mixed], [1_350, mixed], [1_400, {
-      a: 124,
-    }]];
+    const cases = [
+      [1_199, small],
+      [1_200, small],
+      [1_349, mixed],
+      [1_350, mixed],
+      [1_400, {
+        a: 124,
+      }],
+    ];
     assertEquals(cases.map((one) => pressureOf(...one).isCrowded), [
       false,
       true,

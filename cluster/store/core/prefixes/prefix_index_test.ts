@@ -83,10 +83,10 @@ describe("PrefixIndexes", () => {
     assertEquals(usage.prefixIndexBytes, 0);
     assert(pages(entries, "user1:").length > 100);
     assertEquals(pages(entries, "user2:").map(({ keys }) => keys.length), [4]);
-    assertEquals([usage.pinnedBytes, usage.dataBytes], [
-      pinnedBytes,
-      pinnedBytes + usage.prefixIndexBytes,
-    ]);
+    assertEquals(
+      [usage.pinnedBytes, usage.dataBytes],
+      [pinnedBytes, pinnedBytes + usage.prefixIndexBytes],
+    );
     assert(usage.prefixIndexBytes > 2_000 * 8 && usage.prefixIndexBytes < 2_000 * 20);
     for (let i = 10; i < 30; i++) entries.apply(`${S}user3:${i}`, "1", 1);
     assertEquals(pages(entries, "user3:").map(({ keys }) => keys.length), [7, 7, 7, 3]);

@@ -41,11 +41,10 @@ describe("replication", () => {
   it("syncs each change once, and commits it only when it is on the leader's disk", () => {
     const own = Object.assign(newReplica(), { persist() {} });
     const leader = new TestLeader(own, ALONE);
-    assertEquals([flush(leader), flush(leader), own.log.commitIndex], [
-      [{ type: "sync", index: 1 }],
-      [],
-      0,
-    ]);
+    assertEquals(
+      [flush(leader), flush(leader), own.log.commitIndex],
+      [[{ type: "sync", index: 1 }], [], 0],
+    );
     leader.step({ type: "synced", index: 1 });
     assertEquals(own.log.commitIndex, 1);
   });

@@ -271,10 +271,10 @@ describe("a leader", () => {
     const leader = lead(replica, { inSync: ["a", "b"] });
     assertEquals(leader.core.history, undefined);
     leader.exchange("b", follower);
-    assertEquals([leader.core.history.timelines.length, follower.timelines], [
-      2,
-      replica.timelines,
-    ]);
+    assertEquals(
+      [leader.core.history.timelines.length, follower.timelines],
+      [2, replica.timelines],
+    );
     replica.fence(9);
     assertEquals(leader.core.history, undefined);
   });
@@ -299,11 +299,10 @@ describe("a leader", () => {
     const [start] = leader.exchange("b", { step: () => ({ type: "missing", version: 1 }) });
     const copy = newReplica(false);
     copy.step(start);
-    assertEquals([copy.timelines, copy.lastWrite, copy.comparedEpoch], [
-      replica.timelines.slice(0, 2),
-      { position: 3, epoch: 1 },
-      start.epoch,
-    ]);
+    assertEquals(
+      [copy.timelines, copy.lastWrite, copy.comparedEpoch],
+      [replica.timelines.slice(0, 2), { position: 3, epoch: 1 }, start.epoch],
+    );
   });
 
   it("draws another id than a second process with the same log and epoch", () => {

@@ -16,13 +16,16 @@ export function bootstrapEntry(initialVoters: readonly NodeId[]): Entry {
 
 /** Creates an empty table of peer storage identities. */
 export function storagesAmong(config: ClusterConfig): MemberStorages {
-  return new MemberStorages({
-    known: [],
-    remember: () => Promise.resolve(),
-    failed: (error) => {
-      throw error;
+  return new MemberStorages(
+    {
+      known: [],
+      remember: () => Promise.resolve(),
+      failed: (error) => {
+        throw error;
+      },
     },
-  }, { config, configIndex: config.voters.length > 0 ? 1 : 0 });
+    { config, configIndex: config.voters.length > 0 ? 1 : 0 },
+  );
 }
 
 /**

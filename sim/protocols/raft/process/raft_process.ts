@@ -322,8 +322,9 @@ export class RaftProcess implements ObservedProcess {
         );
         if (latest !== undefined) {
           world.sendSnapshot(this, { node: effect.to, term: effect.term }, latest);
-        } else {this.#later(1000, () =>
-            this.feed({ type: "snapshotSent", node: effect.to, ok: false }));}
+        } else {
+          this.#later(1000, () => this.feed({ type: "snapshotSent", node: effect.to, ok: false }));
+        }
         break;
       }
       case "compact":
