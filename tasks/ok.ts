@@ -13,7 +13,7 @@ import { goTool } from "../tests/interop/kinds.ts";
 import { docExamples, writeExamples } from "./doc_examples.ts";
 import { manifest } from "./package_copy.ts";
 import { publish } from "./publish.ts";
-import { exitCode, rootFolder } from "./runtimes.ts";
+import { exitCode, formattingDeno, rootFolder } from "./runtimes.ts";
 import { readCode, TEST_INDEX, typeCheckedFiles } from "./test_index.ts";
 import { choice, help, parseOrExit } from "./usage.ts";
 
@@ -100,7 +100,7 @@ type Step = readonly [name: string, passes: () => Promise<boolean>];
 const groups: Readonly<Record<string, readonly Step[]>> = {
   static: [
     ["deno.json, package.json and jsconfig.json agree", command("task", "exports", "--check")],
-    ["fmt", command("fmt", "--check")],
+    ["fmt", async () => await exitCode(await formattingDeno(), ["fmt", "--check"]) === 0],
     ["lint, purity of the cores included", command("lint")],
     ["test:index --check", command("task", "test:index", "--check")],
     ["check", typesAgree],

@@ -21,6 +21,8 @@ const root = fileURLToPath(new URL("..", import.meta.url));
  * separate program, so a rehearsal could differ from the release, and fails on a mirror without it.
  */
 const PUBLISHING_DENO = "2.9.9";
+/** Versions of Deno format differently, so a new release would fail the check of unchanged files. */
+const FORMATTING_DENO = "2.9.11";
 
 async function versionOf(command: string): Promise<string | undefined> {
   try {
@@ -90,13 +92,22 @@ async function install(specifier: string): Promise<void> {
 }
 
 /** Returns the path of the Deno that runs `deno publish` and `deno pack`, installing it if necessary. */
-export async function publishingDeno(): Promise<string> {
+export function publishingDeno(): Promise<string> {
+  return denoOfVersion(PUBLISHING_DENO);
+}
+
+/** Likewise for the Deno that checks the formatting. */
+export function formattingDeno(): Promise<string> {
+  return denoOfVersion(FORMATTING_DENO);
+}
+
+async function denoOfVersion(version: string): Promise<string> {
   const [one] = runtimePackages("deno", process);
-  if (one === undefined) return Deno.execPath();
-  const alias = `deno-${PUBLISHING_DENO}`;
+  if (one === undefined || Deno.version.deno === version) return Deno.execPath();
+  const alias = `deno-${version}`;
   const path = `${root}.runtimes/node_modules/${alias}/${one.executable}`;
   if (await versionOf(path) === undefined) {
-    await install(`${alias}@npm:${one.name}@${PUBLISHING_DENO}`);
+    await install(`${alias}@npm:${one.name}@${version}`);
   }
   return path;
 }
@@ -157,5 +168,6 @@ export const rootFolder: string = root;
 if (import.meta.main) {
   for (const name of ["bun", "node"] as const) console.log(name, await runtime(name));
   await publishingDeno();
+  await formattingDeno();
   await packages();
 }
