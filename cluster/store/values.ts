@@ -108,8 +108,9 @@ function estimateLength(value: unknown, depth: number, maxLength: number): numbe
   }
   if (prototype !== Object.prototype || TAG in value) return NaN;
   for (const name in value) {
-    length += name.length + 4 +
-      estimateLength((value as Fields)[name], depth + 1, maxLength - length);
+    const field = (value as Fields)[name];
+    if (field === undefined) continue;
+    length += name.length + 4 + estimateLength(field, depth + 1, maxLength - length);
     if (!(length <= maxLength)) break;
   }
   return length;
