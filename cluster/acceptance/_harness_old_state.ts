@@ -21,7 +21,10 @@ export async function killedAtLevel8(
   names: string,
   use: (cluster: Cluster) => unknown = () => {},
 ): Promise<Machines> {
-  const machines = await Machines.with(names, { disk: true });
+  const machines = new Machines({ seeds: [...names].map(addrOf), disk: true });
+  const running = [...names].map((name) => machines.start(name, { maxProtocol: 9 }));
+  for (const { started } of running) await machines.time.during(started);
+  await machines.advance(4_000);
   await machines.time.during(Promise.resolve(use(machines.of(names[0]).cluster)));
   machines.kill(names);
   for (const name of names) {

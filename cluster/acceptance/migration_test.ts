@@ -1,7 +1,7 @@
 // @ts-nocheck: test code
 import { assert, assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { describe, it } from "node:test";
-import { levelOf, MAX_PROTOCOL } from "../coordination/core/levels.ts";
+import { levelOf, MAX_PROTOCOL, MIN_PROTOCOL } from "../coordination/core/levels.ts";
 import { engineInternalsOf } from "../member/internals.ts";
 import { ClusterError } from "../mod.ts";
 import { RaftNode } from "../../raft/mod.ts";
@@ -18,7 +18,11 @@ async function assertMigrated(machines, names) {
   for (const name of names) {
     const { cluster, started } = machines.of(name);
     await machines.time.during(started);
-    assertEquals(levelOf(engineInternalsOf(cluster, "test").running("test").state), MAX_PROTOCOL);
+    // While c is down and not given up, it keeps the level from rising further.
+    const level = names === "ab" ? MIN_PROTOCOL : MAX_PROTOCOL;
+    const runtime = engineInternalsOf(cluster, "test").running("test");
+    assert(levelOf(runtime.state) >= MIN_PROTOCOL);
+    await machines.within(10_000, () => levelOf(runtime.state) === level);
     const values = Promise.all(KEYS.map((key) => cluster.store("keys").get(key)));
     assertEquals(await machines.time.during(values), KEYS);
   }
