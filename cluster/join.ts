@@ -19,6 +19,7 @@ import { joinPlaces } from "./start/options/misplaced_options.ts";
 import { fail, seedsOf } from "./start/options/option_checks.ts";
 import { startStep } from "./start/start_step.ts";
 import type { ResolvedOptions } from "./member/resolved_options.ts";
+import { internalsOf } from "./member/internals.ts";
 import { LocalCopies, type SecretKind } from "./start/local/local_copies.ts";
 import type { SavedData } from "./start/local/saved_data.ts";
 import type { Port } from "./start/network/port.ts";
@@ -229,6 +230,7 @@ export async function listenAndJoin(
       backupFile,
       route: copies && routeOf(copies, member),
     });
+    if (copies !== undefined) reportSplits(cluster, copies);
     const app = new Hono();
     app.route("/", cluster.routes());
     if (isLoopbackAddr(port.server.addr)) app.use(trustLocalCallers);
@@ -286,6 +288,17 @@ async function generatedSecret(
     );
   }
   return shared;
+}
+
+/** Clusters with different secrets never meet, so only the copies' directory shows that there are two. */
+function reportSplits(cluster: Cluster, copies: LocalCopies): void {
+  internalsOf(cluster, "join").onStart(({ monitor }) => {
+    copies.onSplit = (port) =>
+      monitor.raise(
+        "split copies",
+        `the copy on port ${port} is in a second cluster, as the temporary directory was cleaned: restart the copies that started last`,
+      );
+  });
 }
 
 /** Registers the member among the copies of its program. @returns Its advertised address. */

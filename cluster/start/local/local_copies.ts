@@ -50,6 +50,8 @@ const PORT_RANGES = [[7946, 7999], [18_000, 18_999]] as const;
 
 /** One member's registration among the copies of its program. */
 export class LocalCopies {
+  /** Called repeatedly with the port of a copy that has generated another secret, and so another cluster. */
+  onSplit: ((port: number) => void) | undefined;
   readonly #program: Program;
   #own: { readonly port: number; readonly sign: Sign } | undefined;
   #host = "";
@@ -171,6 +173,11 @@ export class LocalCopies {
       isSupplementary: true,
       discover: async () => {
         await this.#change(() => this.#restore());
+        const own = this.#generatedSecret;
+        const stranger = own === undefined
+          ? undefined
+          : await this.#copyWithSecret((id) => id !== idOf([own]));
+        if (stranger !== undefined) this.onSplit?.(stranger);
         return await Promise.all(
           (await this.runningPorts()).map(async (port) =>
             await this.#addressOf(port) ?? hostPort(this.#host, port)
@@ -242,11 +249,16 @@ export class LocalCopies {
   async #restoreSecret(secret: string): Promise<void> {
     const stored = await storeSecret(this.#secretPath, secret);
     if (stored === secret) return;
+    if (await this.#copyWithSecret((id) => id === idOf([stored])) !== undefined) return;
+    await replaceSecret(this.#secretPath, secret);
+  }
+
+  /** The port of a running copy that has generated a secret, and whose hash of it matches. */
+  async #copyWithSecret(matches: (secretId: string) => boolean): Promise<number | undefined> {
     for (const port of await this.runningPorts()) {
       const [, , , , , secretId] = await this.#linesOf(this.#program.id, port);
-      if (secretId === idOf([stored])) return;
+      if (secretId && matches(secretId)) return port;
     }
-    await replaceSecret(this.#secretPath, secret);
   }
 
   async #entries(): Promise<readonly Entry[]> {

@@ -94,6 +94,27 @@ describe("copies of a program", ALL, () => {
     },
   );
 
+  it("name each other if one has started before the other was registered again", SLOW, async () => {
+    await using machine = new Machine();
+    const a = await machine.start();
+    process.kill(a.pid, "SIGSTOP");
+    rmSync(meetingPlace(machine), { recursive: true });
+    const b = await machine.start();
+    process.kill(a.pid, "SIGCONT");
+    for (const [one, other] of [[a, b], [b, a]]) {
+      const reason = `the copy on port ${other.addr.split(":")[1]} is in a second cluster`;
+      await eventually(async () => (await report(one)).reasons.join().includes(reason));
+    }
+    await kill(b);
+    await eventually(async () => {
+      const stored = readdirSync(meetingPlace(machine)).find((name) => name.endsWith(".secret"));
+      const secret = readFileSync(`${meetingPlace(machine)}/${stored}`, "utf8").trim();
+      const headers = { authorization: `Bearer ${secret}`, "x-forwarded-for": "192.0.2.1" };
+      return (await fetch(`http://${a.addr}/cluster/status`, { headers })).ok;
+    });
+    await formed(a, await machine.start());
+  });
+
   it(
     "form one cluster without Unix sockets and SQLite, despite a reused process id",
     SLOW,

@@ -49,7 +49,9 @@ if (WORKERS && workers.isPrimary) {
     const { config, health, members, partitions } = cluster;
     const live = members.filter(({ live }) => live).map(({ addr }) => addr);
     const holders = partitions.flatMap(({ replicas }) => replicas.map(({ addr }) => addr));
-    response.end(JSON.stringify({ config, ready: health.ready, live, holders }));
+    response.end(
+      JSON.stringify({ config, ready: health.ready, reasons: health.reasons, live, holders }),
+    );
   });
   server.listen({ port: 0, host: "127.0.0.1", exclusive: true }, () => {
     const { port } = server.address() as { port: number };
