@@ -1,5 +1,5 @@
 /** The version of this package. A test holds it equal to that of the manifests. */
-export const RELEASE = "0.9.0";
+export const RELEASE = "0.10.0";
 
 /** What this process runs. */
 export function software(): { readonly release: string; readonly runtime: string } {
