@@ -28,13 +28,20 @@ describe("the manual", needs("read"), () => {
     }
   });
 
-  it("has at most 75,000 words, and moves none into the other pages", () => {
+  it("has at most 72,000 words, and moves none into the other pages", () => {
     // Table bars and code count, as they do for `wc -w`.
     const wordsOf = (pages) => pages.map(text).join(" ").match(/\S+/g).length;
     const manual = wordsOf(pagesIn("docs/"));
     const others = wordsOf(pagesIn("").filter((page) => !/^(docs\/|CHANGELOG\.md$)/.test(page)));
-    assert(manual <= 75_000, `docs/ has ${manual} words`);
+    assert(manual <= 72_000, `docs/ has ${manual} words`);
     assert(others < 22_000, `the other pages, without the changelog, have ${others} words`);
+  });
+
+  it("keeps only the latest release in a changelog of at most 1,500 words", () => {
+    const changelog = text("CHANGELOG.md");
+    const words = changelog.match(/\S+/g).length;
+    assert(words <= 1_500, `the changelog has ${words} words`);
+    assertEquals(changelog.match(/^## /gm).length, 1);
   });
 
   it("links only to files and headings that exist", () => {

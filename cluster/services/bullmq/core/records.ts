@@ -13,7 +13,7 @@ import type { Place } from "./ordered_set.ts";
 
 /** The kinds of entries. Those in upper case are listed. */
 export const KIND = {
-  /** A job's name, options and data, which no attempt replicates again. */
+  /** A job's `[name, opts]`, a newline and its data, which no attempt replicates again. The name is its id. */
   body: "b",
   /** {@link JobFields}, listed by {@link JobState}. */
   job: "J",
@@ -21,12 +21,16 @@ export const KIND = {
   log: "l",
   /** A child's result, listed by {@link ChildState}. The name joins the parent's id, the child's queue and its id by NUL. */
   child: "C",
+  /** `{ jobId, untilMs?, next? }` for a deduplication id, or the mark of a job copied from Redis. It may expire. */
   deduplication: "d",
-  /** Listed by the time of the next iteration. */
+  /** A scheduler's options and next `jobId` as JSON, listed by the time of the next iteration. */
   scheduler: "S",
-  /** The events of one change. The name is the number of the first, and the place is the id of the last. */
+  /**
+   * The events of one change, as `[[event, field, value, …], …]`. The name is the number of the first, and
+   * the place is the id of the last. Once all are trimmed, an entry without events keeps that id.
+   */
   events: "E",
-  /** Counters, metadata and metrics of the queue. */
+  /** The queue's `id`, `meta`, `limiter`, `copy` or a metric, as JSON. */
   setting: "q",
 } as const;
 
