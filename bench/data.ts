@@ -3,7 +3,7 @@
  * `deno task bench:data [PART…] [--runtime node|bun|deno] [--callers N] [--seconds N] [--rounds N] [--release NAME]…`
  * measures three members. The parts are:
  *
- * - `memory` and `disk`: writes of the built package, beside Redis and each `--release`, such as 0.3.0.
+ * - `memory` and `disk`: writes of the built package, beside Redis and each `--release`.
  * - `encryption`: writes with and without it.
  * - `mounted`: writes in a default server, beside `join()`.
  * - `mixed`: default reads with 5 % writes, and a Hono route that reads twice, beside Redis.

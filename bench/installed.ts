@@ -32,7 +32,7 @@ const CONFIGURATION = {
   "jsconfig.json": {},
 };
 
-/** The releases that `--release` names. It exits for one that is unknown or older than 0.2.0. */
+/** The releases that `--release` names. It exits for one that is unknown, or too old for the benchmarks' calls. */
 export function releasesNamed(action: string, names: readonly string[]): Release[] {
   const known = RELEASES.filter(({ protocol }) => protocol >= 2);
   return names.map((name) =>

@@ -1,6 +1,6 @@
 /**
  * `deno task bench:writes [callers] [idle] [--runtime deno|node|bun]… [--release NAME]… [--seconds N] [--rounds N]`: the processor time
- * of a write on three members that have a secret. It runs the built package, beside each `--release`, such as 0.8.0.
+ * of a write on three members that have a secret. It runs the built package, beside each `--release`.
  *
  * `callers` has 600, 24 and 1 callers. The clusters take turns in slices of 125 ms until each has run for `--seconds` under each load.
  * `idle` compares a burst of 20,000 writes after 30 to 120 s without calls with a warm one.

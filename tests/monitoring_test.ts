@@ -99,7 +99,7 @@ const faults: Record<string, [series: string, atA: string, atB?: string]> = {
   ClusterPersistenceSlow: ["persist_commit_duration_seconds_sum", "0+30x20"],
 };
 
-/** The bounds that release 0.5.0 had in the histograms that now have more. */
+/** The bounds that users' stored series and queries rely on. A histogram may have more. */
 const RELEASED_BOUNDS = {
   store_call_duration_seconds:
     "0.0001 0.00025 0.0005 0.001 0.0025 0.005 0.01 0.025 0.1 0.25 1 5 30",

@@ -1,6 +1,6 @@
 /**
  * A process of `bench:bullmq`: a member, a program that uses BullMQ, or both. It uses only the
- * public interface, so it also runs on release 0.5.0.
+ * public interface, so it also runs on the release that `--release` names.
  *
  * @module
  */

@@ -169,7 +169,7 @@ export class Sessions<Result> {
    * Serializes the table. Call it only between batches.
    *
    * A lost result is two records with one sequence number: the cause, then an empty result.
-   * Releases before 0.5 keep the second, so they too skip a duplicate of the command.
+   * A reader that keeps only the second still skips a duplicate of the command.
    */
   encode(): Uint8Array {
     const writer = new ByteWriter(1_024);

@@ -50,7 +50,7 @@ const PROTOCOLS = {
 /** The peer rejected this member's secret, or failed to authenticate. */
 export class SecretError extends UnreachableError {}
 
-/** The peer has answered with the handshake of releases before 0.4.0, which this one does not speak. */
+/** The peer has answered with the former HMAC handshake, which this release does not speak. */
 export class OldHandshakeError extends SecretError {}
 
 /** Options of {@link secured}. */
@@ -67,7 +67,7 @@ export interface SecuredOptions {
   readonly isClient?: boolean;
   /** Called with a log message for a refused peer; not for a handshake that is interrupted. */
   readonly refused: (from: string, message: string) => void;
-  /** Called for each peer that dials with the handshake of a release before 0.4.0. */
+  /** Called for each peer that dials with the former HMAC handshake. */
   readonly onOldHandshake?: (from: string) => void;
   /** Receives the packets, which are not authenticated. @default {undefined} they are dropped */
   readonly onPacket?: (bytes: Uint8Array, from: string) => void;

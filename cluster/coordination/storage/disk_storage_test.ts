@@ -47,7 +47,7 @@ describe("a member's directory", () => {
       await storage.close();
     }
     assertEquals(found, [undefined, "first", "second"]);
-    // After a rollback, 0.8.0 takes the whole file for the id.
+    // The stored format is the bare id.
     assertEquals(new TextDecoder().decode(await readIfPresent(files, "data/closed")), "third");
   });
 });

@@ -6,7 +6,7 @@ function tripping(trips: string, ...planted: Parameters<typeof bug>): ClusterBug
   return { ...bug(...planted), trips };
 }
 
-/** At least one bug for each bound. All but the last two were faults of release 0.5.0. */
+/** At least one bug for each bound. */
 export const boundsBugs: readonly ClusterBug[] = [
   tripping("took a step", "step-counts-only-jobs", "Due jobs are promoted whatever their size.", [
     `${CORE}/transaction.ts`,

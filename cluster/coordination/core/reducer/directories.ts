@@ -1,6 +1,6 @@
 /**
  * Reducers that keep track of the replicas in a member's directory when its incarnation changes.
- * All need level 8.
+ * A stored log of a level below 8 replays without them.
  *
  * @module
  */

@@ -58,7 +58,7 @@ function changed(draft: StateDraft, change: PartitionChange): boolean {
   const isFree = lost === true || recovered === true || replicaLost === true;
   if (!isFree && !mayHold(before, inSync)) return false;
   if (unreachable === true && inSync.length < (minInSync ?? 1)) return false;
-  // At level 1 any assignment lowers the minimum, also one that adds a replacement: all members must compute the same state.
+  // In a stored log of level 1, any assignment lowers the minimum, also one that adds a replacement.
   const shrinks = inSync.length < before.inSync.length ||
     !hasFeature(draft.before, "stableMinInSync");
   const isWanted = unreachable === undefined && !isFree;

@@ -104,14 +104,14 @@ export interface Lists<T> extends Collections {
   /**
    * Resolves to the oldest items that fit 4 MiB, and at least one, without removing them.
    *
-   * @throws {ClusterError} `upgradePending` below protocol level 10.
+   * @throws {ClusterError} `upgradePending` while the cluster is at protocol level 9.
    */
   peek(key: string, options?: PeekOptions): Promise<Peeked<T>>;
   /**
    * Removes those items of a `peek` that are still there, and no later one. It resolves to their number.
    * A `through` of another list or cluster, or from before a deletion or restore, removes nothing.
    *
-   * @throws {ClusterError} `upgradePending` below protocol level 10.
+   * @throws {ClusterError} `upgradePending` while the cluster is at protocol level 9.
    */
   drop(key: string, options: ThroughOptions): Promise<number>;
   /** Removes up to `count` of the oldest items, and resolves to their number. */

@@ -67,7 +67,7 @@ export const THRESHOLDS: Readonly<typeof USED> = /* @__PURE__ */ ascending(USED)
 /** Each is the size of one part of the data, as a share of the budget. */
 export const PORTIONS: Readonly<typeof SIZES> = /* @__PURE__ */ ascending(SIZES);
 
-/** A repair may fill this share of the process's memory limit, since data that release 0.5.0 did not bound must still move. */
+/** A repair may fill this share of the process's memory limit, since stored data that exceeds the budget must still move. */
 export const REPAIR_LIMIT_SHARE = 0.5;
 
 function ascending<Table extends Record<string, number>>(table: Table): Table {
