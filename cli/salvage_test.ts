@@ -11,6 +11,7 @@ import {
   assertCollections,
   writeCollections,
 } from "../cluster/services/collections/api/_harness.ts";
+import { lists } from "../cluster/services/collections/mod.ts";
 import { queue } from "../cluster/services/messaging.ts";
 import { exclusive, objects, once } from "../cluster/services/objects/mod.ts";
 import { runtimeOf } from "../cluster/store/wal/_harness.ts";
@@ -26,6 +27,8 @@ const NAMES = ["a", "b", "c"];
 const KEYS = Array.from({ length: 200 }, (_, i) => `order ${i}`);
 /** Its frame is compressed in several steps. */
 const LARGE = "größe".repeat(500_000);
+/** A store's largest value, which has 24 MiB as UTF-8. */
+const LARGEST = "猫".repeat(8 * 1024 * 1024);
 
 const carts = (cluster) =>
   objects(cluster, "cart", ({ storage }) => ({
@@ -83,6 +86,8 @@ describe("salvage", needs("posix", "net", "read", "write", "run", "env", "sys"),
     await a.store("orders").delete(KEYS[0]);
     await a.store("cache", { evict: "lru" }).set("k", 1, { ttlMs: 3_600_000 });
     had.expiring = await a.store("cache").entry("k");
+    await a.store("pages").set("largest", LARGEST);
+    await lists(a, "pages").push("all", [LARGEST]);
     await writeCollections(a);
     await members.map(carts)[0].get("ada").add("tea");
     await queue(a, "mail", { keepResultMs: 3_000 }).add("hello");
@@ -138,6 +143,8 @@ describe("salvage", needs("posix", "net", "read", "write", "run", "env", "sys"),
       new Map(KEYS.slice(1).map((key) => [key, { key }])),
     );
     assertEquals(await fresh.store("cache").entry("k"), had.expiring);
+    assert(await fresh.store("pages").get("largest") === LARGEST);
+    assert((await lists(fresh, "pages").shift("all", 1))[0] === LARGEST);
     await assertCollections(fresh);
     assertEquals(await carts(fresh).get("ada").item(), "tea");
     const policiesOf = ({ stores, queues }) =>

@@ -1,6 +1,9 @@
 import type { Buffer } from "node:buffer";
 
 const encoder = new TextEncoder();
+const decoder = /* @__PURE__ */ new TextDecoder("utf-8", { ignoreBOM: true });
+/** Beyond this size `Buffer.toString` takes Deno two to ten times as long as a decoder. */
+const MAX_SHORT_BYTES = 512;
 /** Up to this length a loop copies ASCII faster than a call into Deno's runtime. */
 const MAX_LOOP_LENGTH = 48;
 
@@ -19,4 +22,11 @@ function encodeInto(target: Buffer, offset: number, text: string): number {
   const { buffer, byteOffset, length } = target;
   return encoder.encodeInto(text, new Uint8Array(buffer, byteOffset + offset, length - offset))
     .written;
+}
+
+/** Reads what {@link writeUtf8} has written. */
+export function readUtf8(source: Buffer, start: number, end: number): string {
+  return end - start <= MAX_SHORT_BYTES
+    ? source.toString(undefined, start, end)
+    : decoder.decode(new Uint8Array(source.buffer, source.byteOffset + start, end - start));
 }

@@ -1,6 +1,6 @@
 /**
- * Values of stores and items of lists beyond {@link MAX_VALUE_LENGTH}. Ten at once take about
- * 360 MiB, so a small process writes none. Moves, loads and restores have no such limit.
+ * Values of stores and items of lists beyond {@link MAX_VALUE_LENGTH}. Ten at once take
+ * hundreds of MiB, so a small process writes none. Moves, loads and restores have no such limit.
  *
  * @module
  */
@@ -42,4 +42,19 @@ export function encoderOf(action: string, what: "a value" | "an item"): Encode {
     const small = `${jsonRule(action, what, MAX_VALUE_LENGTH)} ${cause}`;
     throw tooLarge(small, text.length, hasBinary(text));
   };
+}
+
+/** Encodes the values of a store. */
+export function valueEncoderOf(store: string): Encode {
+  return encoderOf(`write to the store ${JSON.stringify(store)}`, "a value");
+}
+
+/**
+ * Whether a value is a long string that may be accepted. It cannot change, so it is encoded only when
+ * it is sent, and many writes at once neither block the event loop nor hold all their copies.
+ */
+export function isEncodedLate(value: unknown, caller: { readonly state: State }): value is string {
+  return typeof value === "string" && value.length > MAX_VALUE_LENGTH &&
+    value.length < MAX_LARGE_LENGTH && hasFeature(caller.state, "largeValues") &&
+    hasMemoryForLargeValues();
 }

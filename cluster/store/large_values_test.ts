@@ -3,8 +3,10 @@ import { assert, assertEquals } from "@std/assert";
 import { describe, it } from "node:test";
 import { lists, sets } from "../services/collections/mod.ts";
 import { assertRefused, clusterOf, MIB, range } from "./_harness.ts";
+import { operation } from "./core/operation.ts";
 import { hasMemoryForLargeValues } from "./large_values.ts";
 import { processMemory } from "./memory/default_budget.ts";
+import { peersOf } from "./wire/peers.ts";
 
 const PAGE = "é".repeat(2 * MIB);
 
@@ -47,12 +49,46 @@ describe("a value above 1 MiB", () => {
     }
   });
 
+  it("is encoded only when it is sent, if it is a string, and keeps its place among the calls", async (t) => {
+    const { members } = await clusterOf("ab", { partitions: 1 });
+    const store = members.find((one) => !one.isLeader("")).store("s");
+    await store.set("k", 0);
+    const stringify = t.mock.method(JSON, "stringify");
+    const calls = [
+      store.set("k", `${PAGE}1`),
+      store.get("k"),
+      store.set("other", PAGE),
+      store.set("k", `"${PAGE}`, { ttlMs: 60_000 }),
+      // Only its escapes make it too long.
+      assertRefused(store.set("k", '"'.repeat(5 * MIB)), "tooLarge", 'the store "s"'),
+      store.add("k", PAGE),
+      store.entry("k"),
+    ];
+    assertEquals(stringify.mock.calls.filter((call) => call.result.length > MIB).length, 1);
+    stringify.mock.restore();
+    const [, first, , , , isAdded, last] = await Promise.all(calls);
+    assert(first === `${PAGE}1` && last.value === `"${PAGE}` && await store.get("other") === PAGE);
+    assertEquals([isAdded, last.expiresAt instanceof Date], [false, true]);
+  });
+
+  it("travels beside the stream of small writes", () => {
+    const lanes = [];
+    const connect = (_, lane) => (lanes.push(lane), { call() {} });
+    const peers = peersOf({ serve() {}, connect }, {});
+    for (const text of ["1", PAGE]) {
+      peers.execute("b", { body: operation("set", "k", text) });
+      const changes = [{ writes: [] }, { writes: [["k", text]] }];
+      peers.replicate("b", { body: { type: "append", inSync: true, changes } });
+    }
+    assertEquals(lanes, ["data", "data", "bulk", "bulk"]);
+  });
+
   it("is refused by a small leader, which serves the calls behind it", async () => {
     const { members } = await clusterOf("ab", { partitions: 1 });
     const caller = members.find((one) => !one.isLeader("")), store = caller.store("s");
     const list = lists(caller, "l");
     // The caller has encoded these before the process becomes small.
-    const refused = [store.set("k", PAGE), list.push("k", [1, PAGE])];
+    const refused = [store.set("k", [PAGE]), list.push("k", [1, PAGE])];
     using _ = smallContainer();
     const served = Promise.all([
       store.add("k", 1),

@@ -4,7 +4,7 @@
  * @module
  */
 import { Buffer } from "node:buffer";
-import { writeUtf8 } from "../../kit/utf8.ts";
+import { readUtf8, writeUtf8 } from "../../kit/utf8.ts";
 
 /** The largest message that a member sends or accepts. */
 export const MAX_MESSAGE_BYTES: number = 160 * 1024 * 1024;
@@ -244,7 +244,9 @@ export class Reader {
     if (tag === NULL) return null;
     if (tag === UNDEFINED) return undefined;
     const start = this.#advance(tag < NULL ? tag : this.#view.getUint32(this.#advance(4), true));
-    return this.#memory.toString(tag === UTF16 ? "utf16le" : undefined, start, this.#at);
+    return tag === UTF16
+      ? this.#memory.toString("utf16le", start, this.#at)
+      : readUtf8(this.#memory, start, this.#at);
   }
 
   string(): string {

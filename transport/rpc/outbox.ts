@@ -1,8 +1,11 @@
 import { microtask } from "../../kit/scheduling/microtask.ts";
 import { joined } from "../../kit/pure/joined.ts";
+import { Queue } from "../../kit/pure/queue.ts";
 import { afterSent, WRITTEN } from "../conn/consume.ts";
 import type { Conn } from "../../transport/transport.ts";
 
+/** The largest write. A large message is thus encrypted as the peer takes it, and never copied whole. */
+export const SLICE_BYTES: number = 1024 * 1024;
 const BACKLOG_BYTES = 32 * 1024 * 1024;
 const MAX_UNWRITTEN_BYTES = 512 * 1024 * 1024;
 
@@ -10,12 +13,11 @@ const MAX_UNWRITTEN_BYTES = 512 * 1024 * 1024;
 export class Outbox {
   readonly #conn: Promise<Conn>;
   readonly #failed: (error: unknown) => void;
-  #frames: Uint8Array[] = [];
+  readonly #frames = new Queue<Uint8Array>();
+  readonly #waiters = new Queue<{ readonly untilBytes: number; readonly callback: () => void }>();
   #connected: Conn | undefined;
-  /** The callbacks that wait for `#frames`, and for the write in progress. */
-  #awaitingFrames: (() => void)[] = [];
-  #awaitingWrite: (() => void)[] = [];
   #isWriting = false;
+  #writtenBytes = 0;
   #unwrittenBytes = 0;
 
   /** @param failed Called when a write fails, or the peer has stopped reading. */
@@ -37,7 +39,7 @@ export class Outbox {
     if ((this.#unwrittenBytes += frame.length) > MAX_UNWRITTEN_BYTES) {
       return microtask(() => this.#failed(new Error("The peer has stopped reading")));
     }
-    const last = this.#frames.at(-1);
+    const last = this.#frames.at(this.#frames.size - 1);
     // The flushes of one turn mostly lie side by side in a slab, and then need no copy.
     if (last?.buffer === frame.buffer && last.byteOffset + last.length === frame.byteOffset) {
       this.#frames.pop();
@@ -50,15 +52,14 @@ export class Outbox {
   /** Calls back once the stream's socket has taken all bytes so far, and never if it fails first. */
   afterWrite(callback: () => void): void {
     if (!this.#isWriting) afterSent(this.#connected, callback);
-    else (this.#frames.length > 0 ? this.#awaitingFrames : this.#awaitingWrite).push(callback);
+    else this.#waiters.push({ untilBytes: this.#writtenBytes + this.#unwrittenBytes, callback });
   }
 
   /** Writes without waiting for a microtask, which an exiting process never runs. */
   writeNow(): void {
-    if (this.#connected === undefined || this.#frames.length === 0) return;
-    const bytes = joined(this.#frames.splice(0));
-    this.#unwrittenBytes -= bytes.length;
-    this.#connected.write(bytes).catch(this.#failed);
+    if (this.#connected === undefined || this.#frames.size === 0) return;
+    const bytes = this.#take(Infinity);
+    this.#connected.write(bytes).then(() => this.#count(bytes.length), this.#failed);
   }
 
   /** Writes in a microtask, so that all flushes of this one leave together. */
@@ -70,11 +71,9 @@ export class Outbox {
   readonly #write = (conn: Conn): void => {
     this.#connected = conn;
     try {
-      while (this.#frames.length > 0) {
-        const bytes = joined(this.#frames);
+      while (this.#frames.size > 0) {
+        const bytes = this.#take(SLICE_BYTES);
         const { length } = bytes;
-        this.#frames = [];
-        if (this.#awaitingFrames.length > 0) this.#awaitingWrite = this.#awaitingFrames.splice(0);
         const written = conn.write(bytes);
         if (written !== WRITTEN) {
           return void written.then(() => (this.#count(length), this.#write(conn)), this.#stop);
@@ -87,10 +86,24 @@ export class Outbox {
     }
   };
 
-  #count(writtenBytes: number): void {
-    if (this.#unwrittenBytes <= MAX_UNWRITTEN_BYTES) this.#unwrittenBytes -= writtenBytes;
-    if (this.#awaitingWrite.length === 0) return;
-    for (const callback of this.#awaitingWrite.splice(0)) afterSent(this.#connected, callback);
+  #take(maxBytes: number): Uint8Array {
+    const frames = this.#frames, parts: Uint8Array[] = [];
+    for (let room = maxBytes; room > 0 && frames.size > 0; room -= parts.at(-1)!.length) {
+      const frame = frames.at(0)!;
+      parts.push(frame.length <= room ? frames.shift() : frame.subarray(0, room));
+      if (frame.length > room) frames.set(0, frame.subarray(room));
+    }
+    return joined(parts);
+  }
+
+  #count(bytes: number): void {
+    if (this.#unwrittenBytes > MAX_UNWRITTEN_BYTES) return;
+    this.#unwrittenBytes -= bytes;
+    this.#writtenBytes += bytes;
+    const waiters = this.#waiters;
+    while (waiters.size > 0 && waiters.at(0)!.untilBytes <= this.#writtenBytes) {
+      afterSent(this.#connected, waiters.shift().callback);
+    }
   }
 
   readonly #stop = (error: unknown): void => {

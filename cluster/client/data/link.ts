@@ -17,6 +17,7 @@ import type { Clock } from "../../../kit/clock.ts";
 import type { Cause } from "../../store/caller/failures.ts";
 import type { Result } from "../../store/core/operation.ts";
 import { Connection } from "../../../transport/rpc/connection.ts";
+import { SLICE_BYTES } from "../../../transport/rpc/outbox.ts";
 import type { Callback, Method } from "../../../transport/rpc/method.ts";
 import type { ConsumableConn } from "../../../transport/conn/consume.ts";
 import type { Conn } from "../../../transport/transport.ts";
@@ -25,7 +26,6 @@ import type { SafeRequest } from "../../member/relay/requests.ts";
 const PING_INTERVAL_MS = 1_000;
 /** Counted in intervals, so that a pause of this process is not held against the member. */
 const MAX_SILENT_INTERVALS = 5;
-const SLICE_BYTES = 1024 * 1024;
 /** After a pause of this process that is longer, the member or the network may have dropped the stream. */
 const MAX_PAUSE_MS = 3_000;
 
@@ -241,18 +241,13 @@ export class Link {
 
 /** Reports signs of the peer's life. Pings are none while they wait behind a large message, in either direction. */
 function withProgress(conn: ConsumableConn, onProgress: () => void): ConsumableConn {
-  const writeSlices = async (bytes: Uint8Array) => {
-    for (let at = 0; at < bytes.length; at += SLICE_BYTES) {
-      await conn.write(bytes.subarray(at, at + SLICE_BYTES));
-      onProgress();
-    }
-  };
   return {
     remoteAddr: conn.remoteAddr,
     read: (consume) =>
       conn.read(consume && ((chunk) => (onProgress(), consume(chunk))))
         .then((chunk) => (onProgress(), chunk)),
-    write: (bytes) => bytes.length > SLICE_BYTES ? writeSlices(bytes) : conn.write(bytes),
+    write: (bytes) =>
+      bytes.length < SLICE_BYTES ? conn.write(bytes) : conn.write(bytes).then(onProgress),
     setReadDeadline: (afterMs) => conn.setReadDeadline(afterMs),
     close: () => conn.close(),
     abort: (reason) => conn.abort(reason),

@@ -1,6 +1,7 @@
 import { blankOf } from "../../../kit/pure/blank.ts";
 import type { RequestId } from "../core/change.ts";
 import type { Operation, Refused, Result, Value } from "../core/operation.ts";
+import type { Encode } from "../large_values.ts";
 import type { CallStats } from "../stats.ts";
 import type { KeyCalls } from "./call_order.ts";
 import type { Declaration } from "./declarations.ts";
@@ -31,6 +32,8 @@ export interface CallSettings {
   readonly count?: number | undefined;
   /** The policy that must be in force first. */
   readonly policy?: Declaration | undefined;
+  /** Replaces the operation's text before the first attempt. */
+  readonly encode?: Encode | undefined;
 }
 
 /** One call to a store, over all its attempts. */
@@ -51,6 +54,7 @@ export class Call {
   readonly readLocally: CallSettings["readLocally"];
   readonly policy: Declaration | undefined;
   operation: Operation;
+  encode: Encode | undefined;
   /** Set by a handler that has to wait. It resolves to the handler that goes on with the same result. */
   nextHandler: Promise<ResultHandler<unknown>> | undefined;
   /** The time that an update has spent in its function. */
@@ -93,6 +97,7 @@ export class Call {
     this.request = settings.request;
     this.readLocally = settings.readLocally;
     this.policy = settings.policy;
+    this.encode = settings.encode;
     this.stats = settings.stats;
     this.count = settings.count ?? 1;
     this.weight = settings.stats?.sample(nowMs, this.count) ?? 0;

@@ -9,6 +9,7 @@ import { namedRequest } from "../core/replica/deduplication.ts";
 import { namespaceOf } from "../core/keys.ts";
 import { type Done, isSwap, type Operation, operation, type Value } from "../core/operation.ts";
 import type { CallStats } from "../stats.ts";
+import { valueEncoderOf } from "../large_values.ts";
 import type { ReadOptions } from "../types.ts";
 import type { ResultHandler, Served } from "./call.ts";
 import { type Declaration, STORE_POLICIES } from "./declarations.ts";
@@ -36,6 +37,8 @@ export interface WriteSettings {
   readonly signal?: AbortSignal | undefined;
   /** For a caller on the engine's thread. It costs less than to pace the promise. */
   readonly isPaced?: boolean;
+  /** The text is the user's string itself. See `isEncodedLate`. */
+  readonly isUnencoded?: boolean;
 }
 
 /** The encoded result of an update's function. It crosses threads. */
@@ -179,7 +182,7 @@ export class StoreOperations {
     store: string,
     partition: number,
     first: Operation,
-    { id, signal, isPaced }: WriteSettings,
+    { id, signal, isPaced, isUnencoded }: WriteSettings,
     handle: ResultHandler<T>,
   ): Promise<T> {
     const { data, requests } = this.#context;
@@ -189,7 +192,8 @@ export class StoreOperations {
       : namedRequest(key, id, ...type === "set" || type === "reserve" ? [] : [type]);
     const stats = this.count(data.stats.of(store).writes);
     const policy = this.#policyFor(store, first);
-    const settings = { signal, request, stats, isPaced, isOrdered: true, policy };
+    const encode = isUnencoded ? valueEncoderOf(store) : undefined;
+    const settings = { signal, request, stats, isPaced, isOrdered: true, policy, encode };
     return requests.run(partition, first, settings, handle);
   }
 

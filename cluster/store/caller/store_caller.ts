@@ -21,6 +21,7 @@ import {
   type Result,
   valueOfRead,
 } from "../core/operation.ts";
+import type { Encode } from "../large_values.ts";
 import { defaultMaxDataBytes } from "../memory/default_budget.ts";
 import type { DataPlane } from "../server/data_plane.ts";
 import { Attempt, type AttemptOwner, writes } from "./attempt.ts";
@@ -256,6 +257,7 @@ export class StoreCaller implements AttemptOwner {
 
   #attempt(call: Call): void {
     if (call.isFinished || call.isHeld || this.#isClosed || call.signal?.aborted) return;
+    if (call.encode !== undefined && !this.#encode(call, call.encode)) return;
     const { operation, policy } = call;
     if (policy?.isInForce === false && this.#awaitsPolicy(call)) return;
     if (call.attempts > 0) {
@@ -272,6 +274,17 @@ export class StoreCaller implements AttemptOwner {
     if (policy !== undefined && !isRead(operation.type)) operation.policyVersion = policy.version;
     operation.isFirstAttempt = call.attempts === 0 && call.request !== undefined;
     this.#data.route(call.partition, operation, new Attempt(this, call));
+  }
+
+  /** @returns Whether the call goes on. */
+  #encode(call: Call, encode: Encode): boolean {
+    call.encode = undefined;
+    try {
+      call.operation = { ...call.operation, text: encode(call.operation.text, this.#context) };
+    } catch (error) {
+      this.#fail(call, error);
+    }
+    return !call.isFinished;
   }
 
   #awaitsPolicy(call: Call): boolean {

@@ -14,7 +14,7 @@ import { SingleFlight } from "./get_or_set.ts";
 import { delivered, type StoreHost } from "./member.ts";
 import { storeNamespace } from "../core/keys.ts";
 import type { GetOrSetOptions, ReadOptions, StoreOptions, WriteOptions } from "../types.ts";
-import { type Encode, encoderOf } from "../large_values.ts";
+import { type Encode, isEncodedLate, valueEncoderOf } from "../large_values.ts";
 import { decodeValue } from "../values.ts";
 import { CallTimeout } from "../call_timeout.ts";
 import { isCache } from "../outages.ts";
@@ -87,7 +87,7 @@ export class StoreCalls {
     this.namespace = storeNamespace(name);
     this.#name = name;
     this.#host = host;
-    this.#encodeValue = encoderOf(`write to the store ${JSON.stringify(name)}`, "a value");
+    this.#encodeValue = valueEncoderOf(name);
     this.#defaultTtlMs = checkedTtlMs(ttlMs ?? Infinity);
     this.#evicts = evict === "lru";
     this.timeout = timeoutMs === undefined
@@ -176,7 +176,8 @@ export class StoreCalls {
   ): Promise<WriteResult<Type>> {
     try {
       const isDeletion = value === undefined && (type === "set" || type === "take");
-      this.enter(options, isDeletion ? DELETE_OPTIONS : WRITE_OPTIONS);
+      const caller = this.enter(options, isDeletion ? DELETE_OPTIONS : WRITE_OPTIONS);
+      const isUnencoded = isEncodedLate(value, caller);
       const isPaced = this.#host.isPaced === true && this.#isLocal;
       const settings = settingsOf(options, isPaced);
       checkKey(key);
@@ -185,10 +186,10 @@ export class StoreCalls {
         this.#host.partition(key),
         this.namespace + key,
         type,
-        this.#encode(value),
+        isUnencoded ? value : this.#encode(value),
         argument,
         this.#ttlOf(options.ttlMs),
-        settings,
+        isUnencoded ? { ...settings, isUnencoded } : settings,
       );
       return isPaced ? this.#host.waiting(written) : this.deliver(written, settings?.signal);
     } catch (error) {

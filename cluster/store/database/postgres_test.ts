@@ -12,11 +12,12 @@ import { needsPostgres, sharedPool, startPostgres } from "../../coordination/pos
 import { PostgresKeyValue, PostgresStorage } from "../../coordination/postgres/mod.ts";
 import { systemClock } from "../../../kit/clock.ts";
 import { seeded } from "../../../kit/pure/_harness_seeded.ts";
+import { lists } from "../../services/collections/mod.ts";
 import { objects } from "../../services/objects/mod.ts";
 import { assertControls, useControls } from "../../services/queues/api/_harness_controls.ts";
 import { Cluster, ClusterError, postgres, raft } from "../../../mod.ts";
 import { Tables } from "../../../sim/cluster/database/tables.ts";
-import { usageOf } from "../_harness.ts";
+import { MIB, usageOf } from "../_harness.ts";
 import { reclaimerOf } from "../policies/reclaimer.ts";
 import { HIT_LIMIT } from "../caller/arguments.ts";
 
@@ -488,4 +489,19 @@ describe("persistence in a real PostgreSQL", needsPostgres(), () => {
     await target.restore((await join("b")).backup());
     assertEquals([await size(target.store("s")), await size(target.store("cache"))], [50, 0]);
   });
+});
+
+// It blocks the event loop, so it does not run beside the others.
+it("PostgreSQL keeps the largest value and the largest item", needsPostgres(), async () => {
+  await using server = await startPostgres();
+  const pool = await server.pool();
+  await using members = new Members({ pool, persist: true, leaseMs: 10_000 }, postgres);
+  const text = "猫".repeat(8 * MIB), bytes = randomBytes(6 * MIB);
+  const a = await members.join("a", { partitions: 1 });
+  await a.store("s").set("text", text, { id: "once" });
+  await lists(a, "l").push("bytes", [bytes]);
+  await a.close();
+  const b = await members.join("b", { partitions: 1 });
+  assert(await b.store("s").get("text") === text);
+  assert(bytes.equals((await lists(b, "l").shift("bytes", 1))[0]));
 });

@@ -5,7 +5,7 @@ import { Buckets } from "./buckets.ts";
 import { ExpiryIndex } from "./expiry_index.ts";
 import type { KeyHash } from "./hash.ts";
 import { ADDRESS, HASH, KEY_BYTES, LAST_USE, NEXT, POSITION, Slots, VALUE_BYTES } from "./slots.ts";
-import { writeUtf8 } from "../../../kit/utf8.ts";
+import { readUtf8, writeUtf8 } from "../../../kit/utf8.ts";
 
 /** What an entry costs beside its key and value: slot, bucket, record header and spare capacity. */
 export const ENTRY_OVERHEAD_BYTES = 72;
@@ -61,8 +61,9 @@ export class Table {
 
   keyAt(slot: number): string {
     const keyBytes = this.#slots.int(slot, KEY_BYTES);
-    return this.prefix +
-      this.#read(slot, keyBytes < 0 ? "utf16le" : "latin1", 0, Math.abs(keyBytes));
+    const address = this.#slots.float(slot, ADDRESS), start = offsetOf(address);
+    return this.prefix + this.arena.memoryOf(address)
+      .toString(keyBytes < 0 ? "utf16le" : "latin1", start, start + Math.abs(keyBytes));
   }
 
   /** Whether a key begins with `start`, which includes the table's prefix. */
@@ -73,12 +74,10 @@ export class Table {
   }
 
   textAt(slot: number, maxBytes: number = Infinity): string {
-    return this.#read(
-      slot,
-      "utf8",
-      Math.abs(this.#slots.int(slot, KEY_BYTES)),
-      Math.min(this.valueBytesAt(slot), maxBytes),
-    );
+    const address = this.#slots.float(slot, ADDRESS);
+    const start = offsetOf(address) + Math.abs(this.#slots.int(slot, KEY_BYTES));
+    const end = start + Math.min(this.valueBytesAt(slot), maxBytes);
+    return readUtf8(this.arena.memoryOf(address), start, end);
   }
 
   valueBytesAt(slot: number): number {
@@ -173,17 +172,6 @@ export class Table {
       if (memory[at++] !== key.charCodeAt(i)) return false;
     }
     return true;
-  }
-
-  #read(
-    slot: number,
-    encoding: "utf8" | "utf16le" | "latin1",
-    from: number,
-    bytes: number,
-  ): string {
-    const address = this.#slots.float(slot, ADDRESS);
-    const start = offsetOf(address) + from;
-    return this.arena.memoryOf(address).toString(encoding, start, start + bytes);
   }
 
   /** Allocates the record and writes its key: as Latin-1, or as UTF-16 with a negative size. */

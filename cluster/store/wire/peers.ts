@@ -1,7 +1,9 @@
 import type { MemberRpc } from "../../../transport/rpc/member_rpc.ts";
 import type { Callback } from "../../../transport/rpc/method.ts";
+import { bytesOfChange } from "../core/change.ts";
 import type { ReplicaRequest, ReplicaResponse } from "../core/replication/messages.ts";
 import { type Operation, REFUSED, type Result } from "../core/operation.ts";
+import { MAX_VALUE_LENGTH } from "../values.ts";
 import { type Envelope, EXECUTE, REPLICATE } from "./methods.ts";
 
 /** Handles the requests of other members. */
@@ -29,14 +31,23 @@ export function peersOf(rpc: MemberRpc, handlers: PeerHandlers): Peers {
   });
   rpc.serve(REPLICATE, (request, reply) => handlers.replicate(request, reply));
   return {
-    execute: (addr, request, callback) =>
-      rpc.connect(addr, EXECUTE.lane).call(EXECUTE, request, callback),
+    execute(addr, request, callback) {
+      const lane = (request.body.text?.length ?? 0) > MAX_VALUE_LENGTH ? "bulk" : EXECUTE.lane;
+      rpc.connect(addr, lane).call(EXECUTE, request, callback);
+    },
     replicate(addr, request, callback) {
       const { body } = request;
       // A lagging follower may need a snapshot next, and a dial takes up to seven round trips.
       if (body.type === "append" && !body.inSync) rpc.connect(addr, "bulk");
-      const lane = body.type === "chunk" ? "bulk" : REPLICATE.lane;
+      const lane = isBulky(body) ? "bulk" : REPLICATE.lane;
       rpc.connect(addr, lane).call(REPLICATE, request, callback);
     },
   };
+}
+
+/** Whether other partitions' writes must not wait behind a request. A large change ends its append. */
+function isBulky(request: ReplicaRequest): boolean {
+  if (request.type !== "append") return request.type === "chunk";
+  const last = request.changes.at(-1);
+  return last !== undefined && bytesOfChange(last) > MAX_VALUE_LENGTH;
 }
