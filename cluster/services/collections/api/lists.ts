@@ -61,8 +61,8 @@ export function lists<T = unknown>(
     item === undefined
       ? invalid("an item must not be undefined", item)
       : encodeItem(item, handle.context);
-  const decode = (result: string) =>
-    result === "" ? [] : linesOf(result).map((text) => decodeValue(text) as T);
+  // One parse of all items is much cheaper than one for each.
+  const decode = (result: string) => [...decodeValue(`[${result.replaceAll("\n", ",")}]`) as T[]];
   const methods: Lists<T> = {
     ...handle.commonMethods,
     async push(key, items, options = NO_OPTIONS) {
