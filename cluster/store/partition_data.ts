@@ -56,6 +56,8 @@ export function isStored({ partitions, restore }: State, partition: number): boo
 /** A member with access to the data of the partitions that it leads. */
 export interface DataContext extends MemberContext {
   readonly options: { readonly jobConcurrency: number };
+  /** Set if the member saves the cluster's data when no other stays. */
+  readonly backupFile?: object | undefined;
   /** A name that nothing else in the cluster has. */
   uniqueName(): string;
   readonly data: {

@@ -78,6 +78,12 @@ describe("the data of unconfigured copies", ALL, () => {
       assertEquals(await count(await laptop.start(env)), 1);
     });
 
+    it(`includes jobs${where}, so nothing warns that they are not persisted`, SLOW, async () => {
+      await using laptop = new Laptop();
+      const { out } = (await laptop.start({ ...env, JOB: "1" })).process;
+      assert(!out.includes("not persisted"), out);
+    });
+
     it(`survives a program's own exit${where}`, SLOW, async () => {
       await using laptop = new Laptop();
       await laptop.save({ ...env, DRAIN: "exit" });

@@ -282,11 +282,10 @@ export class JobService {
     for (const message of scheduleWarnings(plan)) this.#warn(message, { name });
     if (plan.missed === "skip" || this.#hasCheckedPersistence) return;
     this.#hasCheckedPersistence = true;
-    const { coordination, logger, state } = this.#context;
-    const { dir, simulatedHost } = backendOf(coordination)!;
-    if (
-      dir !== undefined || simulatedHost !== undefined || state.members.some(({ disk }) => disk)
-    ) return;
+    const { backupFile, coordination, logger, state } = this.#context;
+    const { dir, persists, simulatedHost } = backendOf(coordination)!;
+    if (persists || (dir ?? backupFile ?? simulatedHost) !== undefined) return;
+    if (state.members.some(({ disk }) => disk)) return;
     logger.warn(
       `jobs are not persisted, so a run that is due while all members are down is lost: set 'dir' in ${coordination.name}(), or accept it with missed: "skip"`,
       { name },

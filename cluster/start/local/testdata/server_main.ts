@@ -3,10 +3,10 @@ import workers from "node:cluster";
 import { createServer } from "node:http";
 import process from "node:process";
 import { Cluster, gossip } from "../../../mod.ts";
-import { exclusive, objects } from "../../../services/objects/mod.ts";
+import { exclusive, objects, once } from "../../../services/objects/mod.ts";
 import { testTls } from "../../../http/_harness.ts";
 
-const { DRAIN, ERROR, GOSSIP, THREAD, TLS, WORKERS } = process.env;
+const { DRAIN, ERROR, GOSSIP, JOB, THREAD, TLS, WORKERS } = process.env;
 const say = (line: object) => console.log(JSON.stringify(line));
 
 if (WORKERS && workers.isPrimary) {
@@ -28,6 +28,7 @@ if (WORKERS && workers.isPrimary) {
     addEventListener("unhandledrejection", (event) => event.preventDefault());
     void Promise.reject(new Error("a handled mistake"));
   }
+  if (JOB) await once(cluster, "report", "@yearly", () => {}).stats();
   const echoes = GOSSIP ? undefined : objects(cluster, "echo", () => ({ echo: (n: number) => n }));
   const count = async () => {
     const { value } = await cluster.store<number>("visits").increment("all");
