@@ -1,4 +1,5 @@
-import type { PartitionRecord } from "../../coordination/core/state.ts";
+import { hasFeature } from "../../coordination/core/features.ts";
+import type { State } from "../../coordination/core/state.ts";
 import { MAX_CHANGE_BYTES, type RequestId } from "../core/change.ts";
 import { managedConsumerOf, NAMESPACE_RULES } from "../core/memory/consumers.ts";
 import { isNamed } from "../core/replica/deduplication.ts";
@@ -31,12 +32,14 @@ export class PartitionLimits implements Limits {
   maxChangeBytes: number = MAX_CHANGE_BYTES;
   readonly #budget: MemoryBudget;
   readonly #replica: Replica;
-  readonly #record: () => PartitionRecord;
+  readonly #partition: number;
+  readonly #state: () => State;
 
-  constructor(budget: MemoryBudget, replica: Replica, record: () => PartitionRecord) {
+  constructor(budget: MemoryBudget, replica: Replica, partition: number, state: () => State) {
     this.#budget = budget;
     this.#replica = replica;
-    this.#record = record;
+    this.#partition = partition;
+    this.#state = state;
   }
 
   get usage(): Usage {
@@ -47,11 +50,17 @@ export class PartitionLimits implements Limits {
     return this.#budget.replicas.hasDiskFailed;
   }
 
+  get loadRefusal(): Refused {
+    return hasFeature(this.#state(), "loadRefusals") ? REFUSED.loading : REFUSED.busy;
+  }
+
   /** Of the members with an in-sync replica that are under pressure. */
   get reports(): readonly Pressure[] {
     const { pressures } = this.#budget;
     if (pressures.size === 0) return [];
-    return this.#record().inSync.flatMap(({ member }) => pressures.get(member) ?? []);
+    return this.#state().partitions[this.#partition]!.inSync.flatMap(({ member }) =>
+      pressures.get(member) ?? []
+    );
   }
 
   /** A flush cannot be refused, so hits near any limit go through the log one by one. */

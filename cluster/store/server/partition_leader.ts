@@ -91,7 +91,8 @@ export class PartitionLeader implements PartitionData {
     const limits = this.limits = new PartitionLimits(
       budget,
       replica,
-      () => assignments.state.partitions[partition]!,
+      partition,
+      () => assignments.state,
     );
     this.epoch = assignment.epoch;
     this.#host = host;

@@ -5,7 +5,6 @@
  * @module
  */
 import { Envelope } from "../wire/methods.ts";
-import { hasFeature } from "../../coordination/core/features.ts";
 import { refusesFirstWrite } from "../../coordination/core/replicas/stand_ins.ts";
 import { type Callback, NoResponseError } from "../../../transport/rpc/method.ts";
 import { serviceNamespaceOf } from "../core/keys.ts";
@@ -139,9 +138,6 @@ export class Router {
       const isCall = operation.type === "call" || operation.type === "query";
       if (isCall && leader.core.executor.procedureOf(operation.key) === undefined) {
         this.#host.onLeader(partition, serviceNamespaceOf(operation.key));
-        if (hasFeature(this.#host.assignments.state, "loadRefusals")) {
-          leader.core.executor.loadRefusal = REFUSED.loading;
-        }
       }
       if (leader.replica.isUncompared) {
         const result = this.#fullDiskReads.serve(partition, leader, operation);

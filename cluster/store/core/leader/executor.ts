@@ -63,8 +63,6 @@ export class Executor<Caller> {
   policies: PolicyCheck | undefined;
   /** From then on leader-only writes wait for their commit too, or the successor might lack them. */
   isHandingOff: boolean = false;
-  /** The response to a call whose procedure is being loaded. */
-  loadRefusal: Refused = REFUSED.busy;
   readonly #options: ExecutorOptions<Caller>;
   readonly #tail: LogTail;
   readonly #order: WriteOrder;
@@ -234,8 +232,8 @@ export class Executor<Caller> {
   /** Only collections are loaded and read without a commit. */
   #refuseUntilLoaded({ operation: { type, key }, caller }: ClientRequest<Caller>): void {
     const needsCommit = type === "call" || !isCollectionKey(key);
-    const isStuck = needsCommit && this.#options.limits.hasDiskFailed;
-    this.#respond(caller, isStuck ? REFUSED.diskFailed : this.loadRefusal, 0);
+    const { hasDiskFailed, loadRefusal = REFUSED.busy } = this.#options.limits;
+    this.#respond(caller, needsCommit && hasDiskFailed ? REFUSED.diskFailed : loadRefusal, 0);
   }
 
   /** Responds with the key's value, with `done` to the owner of the claim, or as absent to a caller that should ask again. */

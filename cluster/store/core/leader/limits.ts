@@ -21,6 +21,8 @@ export interface Limits {
   readonly usage: Usage;
   /** Of an encoded change. @default {MAX_CHANGE_BYTES} */
   readonly maxChangeBytes?: number;
+  /** The response to a call whose procedure is being loaded. @default {REFUSED.busy} */
+  readonly loadRefusal?: Refused;
   readonly hasDiskFailed: boolean;
 }
 
