@@ -1,6 +1,7 @@
 import { assertSupportedRuntime } from "../../kit/runtime_version.ts";
 import type { HeldLock } from "../coordination/leaderships.ts";
 import { ClusterError } from "../coordination/errors.ts";
+import { assertKnownIfRecord, assertNoOptions } from "../../kit/pure/arguments.ts";
 import { assertKnown } from "../../kit/pure/options.ts";
 import { listed } from "../../kit/pure/words.ts";
 import { StoppedError } from "../../kit/stopped_error.ts";
@@ -181,12 +182,17 @@ export function clientOf(
     partition: (key) => cache.partition(key),
     leader: (of) => read().placement(of).leader,
     replicas: (of) => read().placement(of).replicas,
-    watch: (options) =>
-      watch({
+    watch(options = {}) {
+      assertKnownIfRecord("watch", options, ["signal"]);
+      return watch({
         current: () => cache.view,
         subscribe: (change, end) => cache.watchers.subscribe(change, end),
-      }, options),
-    refresh: (options = {}) => viewWithin(context, options, () => source.refresh()),
+      }, options);
+    },
+    async refresh(options = {}) {
+      assertKnownIfRecord("refresh", options, ["timeoutMs", "signal"]);
+      await viewWithin(context, options, () => source.refresh());
+    },
     async call(of, send, options = {}) {
       assertKnown("call", options, ["to", "idempotent", "retries", "timeoutMs", "signal"]);
       return await call(context, of, send, options);
@@ -197,14 +203,18 @@ export function clientOf(
       return await quorum(context, of, send, options);
     },
     store: (name, options) => dataFor("use a store").store(name, options),
-    objects: (kind) => dataFor("use objects").objects(kind),
+    objects: (...args) => dataFor("use objects").objects(...args),
     queue: (name, options) => dataFor("use a queue").queue(name, options),
-    channel: (name) => dataFor("use a channel").channel(name),
+    channel: (...args) => dataFor("use a channel").channel(...args),
     exclusive: async <R>(name: string, work: (lock: HeldLock) => R, options?: object) =>
       await dataFor("take a lock").locks.exclusive(name, work, options) as Awaited<R>,
     acquire: async (name: string, options?: object) =>
       (await dataFor("take a lock").locks.acquire(name, options))!,
-    close,
+    async close(options?: unknown) {
+      // As a listener, it is given an event.
+      if (options?.constructor === Object) assertNoOptions("close", options);
+      await close();
+    },
     [Symbol.asyncDispose]: close,
   };
   defineClientInternals(client, (action) => dataFor(action).internals);

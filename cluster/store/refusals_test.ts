@@ -120,6 +120,24 @@ describe("an argument that would have no effect", () => {
     await assertRejects(add, TypeError, "add(data, options)");
   });
 
+  it("is refused by objects", async () => {
+    const { members: [a] } = await clusterOf("a");
+    const odd = { repeat: true };
+    const calls = [
+      (self) => self.alarm("tick", new Date(), odd),
+      (self) => self.alarm("tick", new Date(), 1_000),
+      (self) => self.alarms(odd),
+      (self) => self.storage.get("a", odd),
+      (self) => self.storage.entries("a", { limit: 1 }),
+    ];
+    const carts = objects(a, "cart", (self) => ({ run: (at) => void calls[at](self), alarm() {} }));
+    for (const at of calls.keys()) {
+      await assertRejects(() => carts.get("k").run(at), TypeError, "Cannot");
+    }
+    assertThrows(() => carts.get("k", odd), TypeError, "'repeat'");
+    assertEquals(["a", "b"].map(carts.get).length, 2);
+  });
+
   it("is refused by the methods of a member, which keeps running", async () => {
     const { members: [a] } = await clusterOf("ab");
     const odd = { dryrun: true };
@@ -136,6 +154,7 @@ describe("an argument that would have no effect", () => {
       () => a.pauseRebalancing(1, odd),
       () => a.recover(odd),
       () => a.routes(odd),
+      () => a.watch(odd),
       () => a.setting("s", odd),
       () => a.setting("s").set(1, odd),
       () => a.setting("s").update(() => 1, odd),

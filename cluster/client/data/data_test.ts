@@ -169,6 +169,21 @@ describe("a client with the secret", needs("net", "env", "sys"), () => {
     );
   });
 
+  it("refuses an argument that would have no effect, and stays open", async () => {
+    const odd = { history: 10 };
+    const calls = [
+      () => client.channel("news", odd),
+      () => client.objects("cart", odd),
+      () => client.objects("cart").get("k", odd),
+      () => client.watch(odd),
+      () => client.refresh(odd),
+      () => client.close(odd),
+    ];
+    for (const call of calls) await assertRejects(async () => await call(), TypeError, "'history'");
+    assertThrows(() => client.objects("cart", () => ({})), TypeError, "objects(kind)");
+    await client.store("things").get("key");
+  });
+
   it("never sends the secret, and applies a repeated write once", async () => {
     using proxy = await proxyTo(a.self.addr);
     await using far = await clientAt(proxy.addr, { discover: false, encryption: "off" });

@@ -1,3 +1,4 @@
+import { assertNoOptions } from "../../../kit/pure/arguments.ts";
 import type { Cluster } from "../../cluster.ts";
 import { type Internals, internalsOf } from "../../member/internals.ts";
 import { redeclare } from "../../member/handles/redeclarations.ts";
@@ -63,7 +64,8 @@ export function objects<T extends object>(
   internals.onStart(() => part.host!.declare(declared));
   const remotes = new Remotes(cluster, internals, declared);
   return Object.freeze({
-    get(key: string): Remote<T> {
+    get(key: string, options?: unknown): Remote<T> {
+      assertNoOptions("get an object", options);
       assertName("get an object", "key", key);
       return new Proxy({ key }, remotes) as unknown as Remote<T>;
     },

@@ -1,3 +1,4 @@
+import { assertNoOptions } from "../../../../kit/pure/arguments.ts";
 import type { ServiceClient } from "../../../member/client_service.ts";
 import { channelOf } from "../api/channel.ts";
 import type { Channel } from "../api/types.ts";
@@ -12,5 +13,10 @@ export function openChannels(
   const channels = new ClientChannels(client);
   client.provide(CHANNELS, channels);
   client.watchers.subscribe(() => {}, () => channels.close());
-  return { channel: (name) => channelOf(client.host, name) };
+  return {
+    channel(name, options?: unknown) {
+      assertNoOptions("use a channel", options);
+      return channelOf(client.host, name);
+    },
+  };
 }

@@ -1,7 +1,9 @@
+import { assertNoOptions } from "../../../../kit/pure/arguments.ts";
 import { inSpan, traceContext } from "../../../../kit/tracing.ts";
 import type { ClientSession, ServiceClient } from "../../../member/client_service.ts";
 import { SingleSends } from "../../../member/relay/order.ts";
 import { packAll, type Served, unpack } from "../../../member/relay/protocol.ts";
+import { assertNoExtra } from "../../../store/selectors.ts";
 import { failureOf, labelOf } from "../failures.ts";
 import { MAX_REQUESTS } from "../limits.ts";
 import type { ObjectRequest } from "../protocol.ts";
@@ -15,7 +17,14 @@ export function openObjects(
 ): { objects<T>(kind: string): ClientObjects<T> } {
   const calls = new SingleSends(order.id);
   const windows = new Windows({ clock, timeoutMs, sizeOf: () => MAX_REQUESTS });
-  return { objects: (kind) => clientObjects(session, calls, windows, kind) };
+  return {
+    objects(kind, ...extra: unknown[]) {
+      // A member's `objects()` takes the function that makes an object.
+      if (typeof extra[0] === "function") assertNoExtra("use objects", extra, "objects(kind)");
+      assertNoOptions("use objects", extra[0]);
+      return clientObjects(session, calls, windows, kind);
+    },
+  };
 }
 
 function clientObjects<T>(
@@ -52,7 +61,8 @@ function clientObjects<T>(
     },
   };
   return Object.freeze({
-    get(key: string) {
+    get(key: string, options?: unknown) {
+      assertNoOptions("get an object", options);
       assertName("get an object", "key", key);
       return new Proxy({ key }, methods) as unknown as ReturnType<ClientObjects<T>["get"]>;
     },

@@ -1,4 +1,5 @@
 import { ClusterError } from "../../../coordination/errors.ts";
+import { assertNoOptions } from "../../../../kit/pure/arguments.ts";
 import { misuse } from "../../../../kit/pure/options.ts";
 import { assertNoExtra } from "../../../store/selectors.ts";
 import { isPlainObject } from "../../../store/value_forms.ts";
@@ -55,8 +56,9 @@ export class ObjectSelf implements Self {
   }
 
   get alarm(): Self["alarm"] {
-    return (name, at) => {
+    return (name, at, ...extra: unknown[]) => {
       const action = "set an alarm";
+      assertNoExtra(action, extra, "alarm(name, at), and set it again in its handler to repeat it");
       this.#assertHasStorage(action);
       assertName(action, "name", name);
       if (at === undefined) return this.#activation.writeAlarm(name, undefined);
@@ -77,7 +79,8 @@ export class ObjectSelf implements Self {
   }
 
   get alarms(): Self["alarms"] {
-    return () => {
+    return (options?: unknown) => {
+      assertNoOptions("read the alarms", options);
       this.#assertHasStorage("read the alarms");
       return new Map(this.#dueTimes().entries().map(([name, dueMs]) => [name, new Date(dueMs)]));
     };

@@ -4,6 +4,7 @@
  * @module
  */
 import { Buffer } from "node:buffer";
+import { assertNoOptions } from "../../../../kit/pure/arguments.ts";
 import { misuse } from "../../../../kit/pure/options.ts";
 import { MAX_MESSAGE_BYTES } from "../limits.ts";
 import { decodeMutable } from "../../../store/values.ts";
@@ -307,8 +308,9 @@ class SocketHandle implements ObjectSocket {
     this.#socket.setData(data);
   }
 
-  send(data: string | Uint8Array): void {
+  send(data: string | Uint8Array, options?: unknown): void {
     const action = "send a message";
+    assertNoOptions(action, options);
     const activation = this.#activation;
     activation.assertActive(action);
     if (typeof data !== "string" && !(data instanceof Uint8Array)) {

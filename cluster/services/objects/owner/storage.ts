@@ -1,4 +1,9 @@
-import { assertBoolean, assertRange, assertString } from "../../../../kit/pure/arguments.ts";
+import {
+  assertBoolean,
+  assertNoOptions,
+  assertRange,
+  assertString,
+} from "../../../../kit/pure/arguments.ts";
 import { misuse } from "../../../../kit/pure/options.ts";
 import { patternWarningOf, shown } from "../../../../kit/pure/words.ts";
 import { ClusterError } from "../../../coordination/errors.ts";
@@ -60,7 +65,8 @@ export class ActivationStorage implements ObjectStorage {
     return this.#encoded.size;
   }
 
-  get<V>(name: string): V | undefined {
+  get<V>(name: string, options?: unknown): V | undefined {
+    assertNoOptions("read a value", options);
     this.#activation.assertActive("read");
     const text = this.#encoded.get(name);
     return text === undefined ? undefined : decodeValue(text) as V;
@@ -70,6 +76,7 @@ export class ActivationStorage implements ObjectStorage {
     ...args: [options?: string | EntriesOptions]
   ): IterableIterator<[string, V]> & IteratorObject<[string, V]> {
     this.#activation.assertActive("read");
+    assertNoExtra("read entries", args.slice(1), "entries({ prefix, limit })");
     const range = args.length === 0 ? rangeOf("") : rangeOf(args[0]);
     const warning = patternWarningOf(range.prefix, "an object's storage");
     if (warning !== undefined) this.#services.warnOnce(warning, this.#object);
