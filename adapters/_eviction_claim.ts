@@ -1,13 +1,13 @@
 /**
  * Makes the unnamed adapters of different processes agree on `evict`. A store's policy cannot do
- * that: the default has no record, and clients see none. So the first adapter records its choice in
+ * that, as the default has no record. So the first adapter records its choice in
  * another store, and one that disagrees declares no policy and stores nothing.
  *
  * @module
  */
-import type { Caller } from "../cluster/coordination/engine.ts";
+import type { HostInternals } from "../cluster/member/internals.ts";
+import { STORES } from "../cluster/store/caller/endpoint.ts";
 import { EVICTION_CLAIMS_STORE } from "../cluster/store/core/keys.ts";
-import { isCache } from "../cluster/store/outages.ts";
 import { disagreement } from "./_evictions.ts";
 import type { ReadyHost } from "./_host.ts";
 import type { AdapterOptions } from "./_options.ts";
@@ -19,8 +19,7 @@ export interface EvictionClaimOptions extends Pick<AdapterOptions, "evict" | "ti
   readonly action: string;
   readonly host: ReadyHost;
   readonly store: string;
-  /** `undefined` on a client. */
-  readonly memberContext: () => Caller | undefined;
+  readonly internals: HostInternals;
   /** Called after each attempt, with its error if it has failed. */
   readonly onSettled: (error?: unknown) => void;
 }
@@ -30,6 +29,8 @@ export class EvictionClaim {
   isPending: boolean = false;
   /** The failure of the last attempt: a disagreement, or an outage. */
   error: unknown;
+  /** Whether the store's entries may be another adapter's. This one then leaves its eviction as it is. */
+  isUndecided: boolean = false;
   readonly #options: EvictionClaimOptions;
 
   constructor(options: EvictionClaimOptions) {
@@ -59,19 +60,21 @@ export class EvictionClaim {
     // The error advises `evict: "none"`, which loses nothing and so always prevails.
     if (evict === "none") return await claims.set(store, own);
     if (recorded === undefined) {
-      const first = await this.#inherited() ?? own;
+      const first = await this.#firstChoice(own);
+      this.isUndecided = first === undefined;
+      if (first === undefined) return;
       recorded = await claims.update(store, (old) => old ?? first);
     }
     if (recorded !== own) throw disagreement(action, store);
   }
 
-  /** The choice of an earlier release, which recorded none. Only a member can tell it. */
-  async #inherited(): Promise<Eviction | undefined> {
-    const { host, store, evict, memberContext } = this.#options;
-    const context = memberContext();
-    if (context === undefined) return undefined;
-    if (isCache(context, store)) return "lru";
-    if (evict !== "lru") return undefined;
-    for await (const _ of host.store(store).list()) return "none";
+  /** An earlier release recorded no choice, so its policy and entries decide. `undefined`: the policy is unknown. */
+  async #firstChoice(own: Eviction): Promise<Eviction | undefined> {
+    const { action, host, internals, store } = this.#options;
+    const evicts = await internals.waiting(internals.running(action).connect(STORES).evicts(store));
+    if (evicts) return "lru";
+    if (own === "none") return evicts === false ? own : undefined;
+    for await (const _ of host.store(store).list()) return evicts === false ? "none" : undefined;
+    return own;
   }
 }

@@ -16,8 +16,9 @@ export interface AdapterOptions extends Pick<StoreOptions, "evict" | "maxBytes" 
   /**
    * How long a call may wait, also for a pending join, in ms. It then fails with the `ClusterError`
    * `timeout`. The store itself gives up after 30 s. On a member that has been without a majority
-   * for longer than a failover, calls fail with `noMajority` after about 100 ms. On a client, the
-   * client's own `timeoutMs` applies as well.
+   * for longer than a failover, calls fail with `noMajority` after about 100 ms. With `evict: "lru"`
+   * they also fail at once when a start or a pending join has lasted 10 s. On a client, the client's
+   * own `timeoutMs` applies as well.
    *
    * @default {30_000}
    */

@@ -6,8 +6,8 @@
  */
 import process from "node:process";
 import type { ClientStore } from "../cluster/client/data/types.ts";
-import { clientInternalsOf } from "../cluster/member/handles/client_internals.ts";
 import { HostResolver } from "../cluster/member/handles/host_resolver.ts";
+import type { HostInternals } from "../cluster/member/internals.ts";
 import type { Cluster, StoreOptions } from "../cluster/mod.ts";
 import { CALL_TIMEOUT_MS } from "../cluster/coordination/core/timing.ts";
 import { ClusterError } from "../cluster/coordination/errors.ts";
@@ -18,7 +18,7 @@ import { Queue } from "../kit/pure/queue.ts";
 import { checkPolicy } from "../cluster/store/caller/arguments.ts";
 import { timedOut } from "../cluster/store/call_timeout.ts";
 import { Deadlines } from "../cluster/store/deadlines.ts";
-import { CUT_OFF_TIMEOUT_MS, failoverMs } from "../cluster/store/outages.ts";
+import { CUT_OFF_TIMEOUT_MS, failoverMs, MAX_START_MS } from "../cluster/store/outages.ts";
 import { EvictionClaim } from "./_eviction_claim.ts";
 import { assertNoInheritedEviction, evictionCheck } from "./_evictions.ts";
 import type { AdapterHost, ReadyHost } from "./_host.ts";
@@ -61,6 +61,9 @@ export class StoreCalls<V> {
   #claim: EvictionClaim | undefined;
   readonly #evicts: boolean;
   #context: Caller | undefined;
+  #early: HostInternals["early"];
+  /** When a call first waited for the member or client, by `performance.now()`. */
+  #requestedMs = Infinity;
   #deadlines: Deadlines;
   #longDeadlines: Deadlines;
 
@@ -75,22 +78,26 @@ export class StoreCalls<V> {
     this.#timeoutMs = timeoutMs;
     this.#evicts = evict === "lru";
     const joinTimeoutMs = timeoutMs ?? CALL_TIMEOUT_MS;
-    this.#deadlines = this.#longDeadlines = systemDeadlines(joinTimeoutMs, () => {
-      const why = this.#resolver.outage?.message ??
-        "check the client's endpoints, or the member's log";
-      return `A call that waited for createClient() or Cluster.join() timed out after ${joinTimeoutMs} ms: ${why}`;
-    });
+    this.#deadlines = this.#longDeadlines = new Deadlines(
+      systemClock(),
+      joinTimeoutMs,
+      (waitedMs) =>
+        waitedMs < joinTimeoutMs ? this.#stuckError() : this.#joinTimeout(joinTimeoutMs),
+    );
     const policy = { evict, maxBytes, persist } as StoreOptions;
     const checkEviction = evictionCheck(action, options);
     this.#resolver = new HostResolver(cluster, action, {
-      attach: (host, { onStart }) => {
+      attach: (host, internals) => {
         this.#name = name === undefined ? defaultName(host) : name;
         checkPolicy(policy);
         checkEviction(host, this.#name);
+        this.#early = internals.early;
         this.#member = "self" in host ? host : undefined;
         this.#store = host.store<V>(this.#name, options.claimsEviction ? {} : policy);
-        if (options.claimsEviction) this.#claim = this.#claimOf(host, action, options, policy);
-        onStart((context) => {
+        if (options.claimsEviction) {
+          this.#claim = this.#claimOf(host, internals, action, options, policy);
+        }
+        internals.onStart((context) => {
           this.#attach(context);
           // An idle adapter must also end the eviction of its entries.
           if (evict === "none") this.#claim?.start();
@@ -175,6 +182,7 @@ export class StoreCalls<V> {
 
   #claimOf(
     host: ReadyHost,
+    internals: HostInternals,
     action: string,
     options: AdapterOptions,
     policy: StoreOptions,
@@ -184,11 +192,13 @@ export class StoreCalls<V> {
       action,
       host,
       store: this.#name,
-      memberContext: () => clientInternalsOf(host, action) ? undefined : this.#context,
+      internals,
       onSettled: (error) => {
         if (error === undefined) {
+          if (!this.#evicts || !this.#claim!.isUndecided) {
+            this.#store = host.store<V>(this.#name, policy);
+          }
           this.#claim = undefined;
-          this.#store = host.store<V>(this.#name, policy);
         } else if (error instanceof TypeError) {
           // Keyv reports a failed write only as an event.
           this.warn("an adapter refuses all writes", error);
@@ -206,6 +216,7 @@ export class StoreCalls<V> {
       return this.#call(work, signal, storesValue);
     }
     this.#resolver.request();
+    this.#requestedMs = Math.min(this.#requestedMs, performance.now());
     if (this.#countWaiting() >= MAX_HELD_CALLS) {
       throw new ClusterError(
         "overloaded",
@@ -245,13 +256,33 @@ export class StoreCalls<V> {
     }
   }
 
+  /** The error of a cache's calls once a start has taken longer than an ordinary one. */
+  #stuckError(): ClusterError | undefined {
+    if (!this.#evicts) return undefined;
+    if (this.#store !== undefined) return this.#early?.stuckError();
+    const isStuck = performance.now() - this.#requestedMs >= MAX_START_MS;
+    return isStuck ? this.#joinTimeout(MAX_START_MS) : undefined;
+  }
+
+  #joinTimeout(afterMs: number): ClusterError {
+    const why = this.#resolver.outage?.message ??
+      "check the client's endpoints, or the member's log";
+    return new ClusterError(
+      "timeout",
+      `A call that waited for createClient() or Cluster.join() timed out after ${afterMs} ms: ${why}`,
+      { outcome: "unknown" },
+    );
+  }
+
   #attach(context: Caller): void {
     this.#context = context;
     const cutOffMs = context.components.get(CUT_OFF_TIME, () => trackCutOff(context));
     const deadlines = (timeoutMs: number): Deadlines =>
       new Deadlines(context.clock, timeoutMs, (waitedMs) => {
         const isCutOff = cutOffMs() > failoverMs(context.local);
-        if (waitedMs < Math.min(timeoutMs, isCutOff ? CUT_OFF_TIMEOUT_MS : Infinity)) return;
+        if (waitedMs < Math.min(timeoutMs, isCutOff ? CUT_OFF_TIMEOUT_MS : Infinity)) {
+          return this.#stuckError();
+        }
         if (!isCutOff) return timedOut(context, `the store "${this.#name}"`, timeoutMs);
         const seconds = Math.round(cutOffMs() / 1_000);
         return new ClusterError(
@@ -264,13 +295,6 @@ export class StoreCalls<V> {
     this.#deadlines = deadlines(this.#timeoutMs ?? Infinity);
     this.#longDeadlines = deadlines(Infinity);
   }
-}
-
-function systemDeadlines(timeoutMs: number, message: () => string): Deadlines {
-  return new Deadlines(systemClock(), timeoutMs, (waitedMs) => {
-    if (waitedMs < timeoutMs) return;
-    return new ClusterError("timeout", message(), { outcome: "unknown" });
-  });
 }
 
 /** Returns a function that tells how long the member has been without a majority, in ms. */

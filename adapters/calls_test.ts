@@ -2,6 +2,7 @@
 import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { describe, it } from "node:test";
 import { promisify } from "node:util";
+import { Machines } from "../cluster/acceptance/_harness.ts";
 import { ClusterError } from "../cluster/mod.ts";
 import { clusterOf, range } from "../cluster/store/_harness.ts";
 import { isCache } from "../cluster/store/outages.ts";
@@ -97,6 +98,44 @@ describe("adapters on a member that is cut off", () => {
       assertThrows(() => keyvStore(a, { timeoutMs }), RangeError, "'timeoutMs'");
     }
   });
+});
+
+describe("a cache adapter on a member that is stuck in its start", () => {
+  for (const thread of [false, true]) {
+    it(
+      `fails fast after the time of an ordinary start, and recovers (thread: ${thread})`,
+      memberOnly("start"),
+      async () => {
+        const machines = await Machines.with("abc", { disk: true, thread });
+        machines.kill("abc");
+        const { cluster, started } = machines.start("a");
+        await machines.advance(500);
+        const [keyv, driver] = [keyvStore, unstorageDriver]
+          .map((create) => create(cluster, { evict: "lru" }));
+        const named = keyvStore(cluster, { name: "pages", evict: "lru" });
+        const calls = [() => keyv.set("k", "1"), () => driver.getItem("k"), () => named.clear()];
+        const outcomes = [];
+        const callAll = () =>
+          calls.map((call, at) =>
+            call().catch(({ message }) => message.includes("still starting") ? "starting" : message)
+              .then((outcome) => outcomes[at] = outcome)
+          );
+        callAll();
+        const kept = secondaryStorage(cluster).set("token", "1", 60);
+        await machines.advance(8_500);
+        assertEquals(outcomes, []);
+        await machines.advance(1_200);
+        assertEquals(outcomes.splice(0), [false, "starting", "starting"]);
+        callAll();
+        await machines.advance(200);
+        assertEquals(outcomes.splice(0), [false, "starting", "starting"]);
+        machines.start("b");
+        await machines.time.during(Promise.all([started, kept]));
+        await machines.time.during(Promise.all(callAll()));
+        assertEquals(outcomes, [true, null, undefined]);
+      },
+    );
+  }
 });
 
 describe("adapters on a member with a majority", () => {
@@ -212,11 +251,18 @@ describe("adapters that share a store", () => {
     await a.restore(backup.stream());
   });
 
-  it("make no cache of an earlier release's entries", memberOnly("policies"), async () => {
+  it("make no cache of an earlier release's entries", async () => {
     const { members: [a, b] } = await clusterOf("ab");
     await a.store("keyv").set("revoked", "1");
     await assertRejects(() => keyvStore(b, { evict: "lru" }).set("page", "1"), TypeError);
     assertEquals(await keyvStore(a).set("revoked", "2"), true);
+  });
+
+  it("store nothing that must stay in a cache of an earlier release", async () => {
+    const { members: [a, b] } = await clusterOf("ab");
+    await a.store("keyv", { evict: "lru" }).set("page", "1");
+    await assertRejects(() => keyvStore(() => b).set("revoked", "1"), TypeError, 'evict: "none"');
+    assertEquals(await keyvStore(a, { evict: "lru" }).set("page", "2"), true);
   });
 
   it("must agree on evict, in either order, and the refused one changes no policy", async () => {

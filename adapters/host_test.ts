@@ -10,6 +10,7 @@ import { createClient, StoppedError } from "../cluster/client/mod.ts";
 import { Cluster, ClusterError } from "../cluster/mod.ts";
 import { nextTurn } from "../kit/scheduling/next_turn.ts";
 import { StoreEndpoint } from "../cluster/store/caller/local_endpoint.ts";
+import { isCache } from "../cluster/store/outages.ts";
 import { runtimeOf } from "../cluster/store/wal/_harness.ts";
 import { freePorts } from "../tests/_free_ports.ts";
 import { needs } from "../tests/_needs.ts";
@@ -125,6 +126,40 @@ describe("adapters on a client or a function", NEEDS, () => {
     assertThrows(() => rateLimitStore(() => client), TypeError, "pass { name }");
     await assertRejects(() => keyvStore(() => {}).get("key"), TypeError, "must be a Cluster");
     await assertRejects(() => keyvStore(() => assert(false, "unset")).get("key"), Error, "unset");
+  });
+
+  it("leave the eviction of old entries as it is, if the member cannot tell it", async () => {
+    await using own = await join();
+    await using upgraded = await connect(own.self.addr);
+    await own.store("keyv").set("revoked", "1");
+    // Release 0.9.0 does not know the request.
+    const { request } = Link.prototype;
+    Link.prototype.request = function (sent, ...rest) {
+      return request.call(this, sent.type === "evicts" ? { type: "unknown" } : sent, ...rest);
+    };
+    try {
+      assertEquals(await keyvStore(upgraded, { evict: "lru" }).set("page", "1"), true);
+    } finally {
+      Link.prototype.request = request;
+    }
+    assertEquals(isCache(runtimeOf(own), "keyv"), false);
+    assertEquals(await keyvStore(own).set("revoked", "2"), true);
+  });
+
+  it("wait for a pending join no longer than an ordinary start, if they are caches", async () => {
+    const { promise, resolve } = Promise.withResolvers();
+    const cache = keyvStore(promise, { name: "early", evict: "lru" });
+    const [read, kept] = [cache.get("k"), secondaryStorage(promise).set("early", "1", 60)];
+    const now = performance.now.bind(performance);
+    performance.now = () => now() + 10_000;
+    try {
+      await assertRejects(() => read, ClusterError, "after 10000 ms");
+      resolve(client);
+    } finally {
+      delete performance.now;
+    }
+    await kept;
+    assertEquals(await cache.set("k", "1"), true);
   });
 
   it("declare their store's policy, and let a cache drop what it cannot store", async () => {

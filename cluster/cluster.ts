@@ -222,6 +222,7 @@ export class Cluster extends TypedEventTarget<ClusterEventMap> implements AsyncD
 
   /** Yields the current view, then the latest after each change. A slow consumer skips intermediate views. */
   watch(options: CallOptions = {}): AsyncIterableIterator<ClusterView> {
+    assertKnownIfRecord("watch", options, ["signal"]);
     const { early, runtime } = this.#lifecycle;
     if (early.isHolding && !runtime) return early.holdIterator(() => this.watch(options), options);
     const { watchers } = this.#lifecycle.running("watch");
@@ -270,8 +271,9 @@ export class Cluster extends TypedEventTarget<ClusterEventMap> implements AsyncD
       isPaced: true,
     });
     const { early } = this.#lifecycle, { evict, timeoutMs } = options ?? {};
-    const held = early.wrap(store, STORE_METHODS, ["set", "add"], timeoutMs);
-    return evict === "lru" ? computingDuringStart(store, held, early, timeoutMs) : held;
+    const evicts = early.evictionOf(name, evict);
+    const held = early.wrap(store, STORE_METHODS, ["set", "add"], timeoutMs, evicts);
+    return held === store ? store : computingDuringStart(held, early, evicts);
   }
 
   /**

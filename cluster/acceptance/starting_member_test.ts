@@ -49,6 +49,34 @@ describe("a member that has no state yet", () => {
       assertEquals(await time.during(cache.getOrSet("k", () => "stored")), "stored");
       assertEquals(await time.during(cache.get("k")), "stored");
     });
+
+    it(`fails a cache's calls after the time of an ordinary start (thread: ${thread})`, async () => {
+      const machines = await Machines.with("abc", { disk: true, thread });
+      machines.kill("abc");
+      const { cluster, started } = machines.start("a");
+      const cache = cluster.store("pages", { evict: "lru" });
+      const calls = [
+        () => cache.get("k"),
+        () => cache.set("k", 1),
+        () => cache.list().next(),
+        () => cache.clear(),
+      ];
+      const messages = [];
+      const callAll = () => calls.map((call) => call().catch((e) => messages.push(e.message)));
+      callAll();
+      const kept = cluster.store("users").set("ada", 1);
+      await machines.advance(9_000);
+      assertEquals(messages, []);
+      await machines.advance(1_100);
+      callAll();
+      cluster.store("pages").get("k").catch(({ message }) => messages.push(message));
+      await machines.advance(10);
+      assertEquals(messages.map((text) => text.includes("still starting")), Array(9).fill(true));
+      machines.start("b");
+      await machines.time.during(Promise.all([started, kept]));
+      await machines.time.during(Promise.all(callAll()));
+      assertEquals(messages.length, 9);
+    });
   }
 });
 

@@ -13,6 +13,9 @@ const MIN_FAILOVER_MS = 5_000;
 /** The wait of a call during an outage. It is not 0, since a member without a majority may still reach a key's leader. */
 export const CUT_OFF_TIMEOUT_MS = 50;
 
+/** How long the calls of a cache wait for a start. An ordinary one takes less, even that of a member which is its own only seed. */
+export const MAX_START_MS = 10_000;
+
 /** The time without a majority after which an election no longer explains it. */
 export function failoverMs(local: Pick<Caller["local"], "failoverMs">): number {
   return Math.max(MIN_FAILOVER_MS, local.failoverMs);

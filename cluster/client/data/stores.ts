@@ -3,6 +3,7 @@ import type { Stores } from "../../store/caller/endpoint.ts";
 import { NO_SETTINGS, type ReadSettings, StoreOperations } from "../../store/caller/operations.ts";
 import { type DeclaredPolicy, STORE_POLICIES } from "../../store/caller/declarations.ts";
 import { AWAIT_COMMIT, operation, type Value } from "../../store/core/operation.ts";
+import { isCache } from "../../store/outages.ts";
 import type { ClientCaller } from "./caller.ts";
 
 const asValue = (served: unknown): Value => served as Value;
@@ -33,6 +34,16 @@ export class ClientStores extends StoreOperations implements Omit<Stores, "entri
       (awaitsPendingWrites ? AWAIT_COMMIT : 0);
     const get = operation("get", key, null, argument);
     return this.#caller.requests.run(partition, get, { signal, isOrdered: true }, asValue);
+  }
+
+  async evicts(store: string): Promise<boolean | undefined> {
+    if (isCache(this.#caller, store)) return true;
+    try {
+      return (await this.#caller.session.request({ type: "evicts", store })).value === "true";
+    } catch (error) {
+      // It is the response to an unknown request.
+      if (!(error instanceof TypeError)) throw error;
+    }
   }
 
   declare(name: string, policy: DeclaredPolicy): void {

@@ -9,29 +9,23 @@ import type { EarlyCalls } from "./early_calls.ts";
 import type { Store } from "../../store/types.ts";
 import { deepStoredFormOf } from "../../store/value_forms.ts";
 
-/** An ordinary start takes less, even that of a member which is its own only seed. */
-const MAX_START_MS = 10_000;
-
 /**
- * Returns a handle whose `getOrSet` computes without storing once the start has taken too long.
+ * Returns a handle whose `getOrSet` computes without storing if it is a cache's, and has waited in vain.
  *
- * @param held The handle `store`, as `early` has wrapped it.
+ * @param held A handle that `early` has wrapped.
  */
 export function computingDuringStart<V>(
-  store: Store<V>,
   held: Store<V>,
   early: EarlyCalls,
-  timeoutMs: number = Infinity,
+  isCache: () => boolean,
 ): Store<V> {
-  if (held === store) return store;
   const getOrSet: Store<V>["getOrSet"] = async (key, compute, options) => {
-    let hasStarted = false;
-    const call = () => (hasStarted = true, store.getOrSet(key, compute, options));
-    const waitMs = Math.min(timeoutMs, Math.max(0, MAX_START_MS - early.startingMs));
     try {
-      return await early.hold(call, options, waitMs);
+      return await held.getOrSet(key, compute, options);
     } catch (error) {
-      if (hasStarted || options?.signal?.aborted || !isOutage(error)) throw error;
+      // After the release, the error is that of the call itself.
+      const hasWaited = early.isHolding && !options?.signal?.aborted && isOutage(error);
+      if (!hasWaited || !isCache()) throw error;
     }
     const computing = Promise.resolve(compute());
     const signal = options?.signal;
@@ -39,6 +33,6 @@ export function computingDuringStart<V>(
   };
   return Object.freeze<Store<V>>({
     ...held,
-    getOrSet: (...args) => early.isHolding ? getOrSet(...args) : store.getOrSet(...args),
+    getOrSet: (...args) => early.isHolding ? getOrSet(...args) : held.getOrSet(...args),
   });
 }

@@ -1,3 +1,4 @@
+import { isCache } from "../../store/outages.ts";
 import { assertConsensus } from "../../coordination/coordination.ts";
 import { needsMigration } from "../../coordination/core/migration.ts";
 import { ClusterError } from "../../coordination/errors.ts";
@@ -130,6 +131,8 @@ export class ClientRelay {
       }
       case "storePolicy":
         return { type: "result", value: String(await declareStorePolicy(this.#context, request)) };
+      case "evicts":
+        return { type: "result", value: String(isCache(this.#context, request.store)) };
       case "timedOut": {
         const text = `A client reports: ${String(request.message).slice(0, MAX_REPORT_LENGTH)}`;
         this.#context.monitor.raise("client timeouts", text);

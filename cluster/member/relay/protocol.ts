@@ -91,6 +91,8 @@ type RequestBody =
     readonly isFirst?: boolean;
     readonly declaredVersion?: number;
   }
+  /** The result is `true` if the store's policy is to evict. */
+  | { readonly type: "evicts"; readonly store: string }
   /** Reports a call's timeout to the member's health. */
   | { readonly type: "timedOut"; readonly message: string };
 

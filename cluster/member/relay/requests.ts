@@ -26,6 +26,7 @@ interface Rules {
 /** The rules by the requests' tags. A request that is not listed needs an order, and is repeated. */
 const RULES = {
   ready: { harmless: true, undrained: true },
+  evicts: { harmless: true },
   timedOut: { harmless: true },
   lock: { isUndone: true },
   queue: { harmless: ["isPaused", "result"], undrained: ["result"], needsPolicies: true },

@@ -19,6 +19,7 @@ export const STORES: Endpoint<Stores> = {
     clear: "request",
     list: "request",
     entries: "stream",
+    evicts: "request",
     declare: "notification",
     forget: "notification",
   },

@@ -6,6 +6,7 @@
 import type { Returned } from "../../coordination/engine.ts";
 import { storeNamespace } from "../core/keys.ts";
 import { ABSENT, AWAIT_COMMIT, operation, type Value } from "../core/operation.ts";
+import { isCache } from "../outages.ts";
 import type { DeclaredPolicy } from "./declarations.ts";
 import type { StoreContext } from "./member.ts";
 import { NO_SETTINGS, type ReadResult, type ReadSettings, StoreOperations } from "./operations.ts";
@@ -78,6 +79,11 @@ export class StoreEndpoint extends StoreOperations {
 
   forget(name: string): void {
     storePoliciesOf(this.#context).all.delete(name);
+  }
+
+  /** Whether a store evicts. `undefined`: a client's member is of release 0.9.0, which does not tell. */
+  evicts(name: string): Promise<boolean | undefined> {
+    return Promise.resolve(isCache(this.#context, name));
   }
 
   /** Reads after this member's writes of the key: locally if that is possible by then, or from the leader. */
