@@ -30,6 +30,7 @@ import {
 import { BARRIER_DATA, CommandEncoder, encodeCommand } from "./command.ts";
 import type { NodeRuntime, PendingTransfer } from "./node_runtime.ts";
 import { LostResult } from "./lost_result.ts";
+import { missingAcknowledgements } from "./missing_acknowledgements.ts";
 import type { Committed, Pending, ProposalSink } from "./pending.ts";
 import { failProposal } from "./proposals.ts";
 import type { PendingRead } from "./reads.ts";
@@ -219,7 +220,7 @@ export class Calls<Result> {
         reject(
           new ReadError(reason, view.hint, {
             cause,
-            detail: reason === "timeout" ? this.#stall() : undefined,
+            detail: reason === "timeout" ? this.#timeoutCause("") || undefined : undefined,
           }),
         );
       if (signal?.aborted) return fail("aborted", signal.reason);
@@ -297,10 +298,17 @@ export class Calls<Result> {
       failed: (outcome, reason, detail) => {
         sink.release?.();
         const isTimeout = reason === "timeout" || reason === "enqueueTimeout";
-        reject(this.#error(outcome, reason, (isTimeout && this.#stall()) || detail));
+        reject(this.#error(outcome, reason, isTimeout ? this.#timeoutCause(detail) : detail));
       },
     };
     return sink;
+  }
+
+  /** Explains a timeout, or returns an empty string. */
+  #timeoutCause(detail: string): string {
+    const { core, options } = this.#runtime;
+    return this.#stall() || detail ||
+      missingAcknowledgements(core.status, options.heartbeatIntervalMs);
   }
 
   /** Names the user's code that has kept this node waiting for an election timeout, if any has. */

@@ -152,6 +152,36 @@ describe("a follower whose state machine stalls", () => {
     }));
 });
 
+describe("a majority of followers whose state machines stall", () => {
+  it("is named by the proposals that time out, also by forwarded ones", () =>
+    withGroup(async (group) => {
+      const options = { maxUnappliedBytes: 2 ** 21, forwardProposals: true, timeoutMs: 500 };
+      await group.bootstrap([..."abcde"], { logger: SILENT, ...options });
+      const leader = await group.leader();
+      const [healthy, ...stalled] = group.others(leader);
+      const { promise, resolve } = Promise.withResolvers();
+      for (const { id } of stalled) group.members.get(id).journal.blocker = promise;
+      for (let i = 0; i < 20; i++) {
+        if ((await group.time.settled(leader.propose(new Uint8Array(2 ** 19)))).error) break;
+      }
+      for (const call of [() => leader.propose(line("a")), () => leader.barrier()]) {
+        const { reason, message } = await refused(group, call());
+        assertEquals(reason, "timeout");
+        assertStringIncludes(
+          message,
+          `${stalled.map(({ id }) => id).join(", ")} answer heartbeats`,
+        );
+        assertStringIncludes(message, "state machine");
+      }
+      assertStringIncludes(
+        (await refused(group, healthy.propose(line("a")))).message,
+        "state machine",
+      );
+      resolve();
+      await group.time.value(leader.barrier({ timeoutMs: 5_000 }));
+    }));
+});
+
 describe("the default codec of results", () => {
   it("gives a retry the exact result, or resultLost", () =>
     withGroup(async (group) => {
