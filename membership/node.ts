@@ -275,6 +275,7 @@ export class Node extends TypedEventTarget<NodeEventMap> implements AsyncDisposa
    * @param state The next state.
    * @param options The signal cancels the wait, but not a change in progress.
    * @throws {StateTransitionError} When the transition is illegal. Nothing changed.
+   * @throws {Error} With `scuttlebutt()`, when no live peer confirms it within `3 · suspicionThreshold` rounds, which is 30 s by default. The state has changed, and still spreads.
    * @throws {StoppedError} When the node is stopped, before or during the call.
    * @throws {RangeError} When there is no such state.
    */

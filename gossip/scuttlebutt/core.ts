@@ -109,8 +109,8 @@ export class ScuttlebuttCore implements GossipCore {
       localAddress: context.address,
       syn: (to) => packets.syn(to),
     });
-    this.#leaving = new Leaving({ turn, streams, streamTimeoutMs });
-    this.#announcer = new StateAnnouncer({ turn, self, table });
+    this.#leaving = new Leaving({ turn, streams, self: self.record, streamTimeoutMs });
+    this.#announcer = new StateAnnouncer(parts);
     this.#warnings = new Warnings(parts);
   }
 

@@ -119,5 +119,5 @@ export const REJECT_VERSION = 2;
 export const REJECT_OVERLOADED = 4;
 /** The receiver of a leave has applied it, but is leaving too, and may not pass it on. */
 export const REJECT_LEAVING = 6;
-/** The receiver of a leave has noted it, but lacks the entries after the version in `a`. */
-export const REJECT_BEHIND = 7;
+/** The receiver of a leave has noted it, but got only a part of the state. It has the version in `a`. */
+export const REJECT_PARTIAL = 7;

@@ -52,18 +52,29 @@ export function replyOf(
   return sequence(parts, deltasOf(parts, missingRanges), { type: "joinReply", exchange });
 }
 
+/** A leave message. */
+export interface LeaveRequest {
+  readonly messages: readonly StreamMessage[];
+  /** The version that a `leaveAck` proves. Release 0.9.0 also acknowledges a delta that is incomplete, or that it drops for a gap. */
+  readonly provenVersion: number;
+}
+
 /**
  * Builds a leave message. It has a small local state whole, and of a large one the end.
  *
- * @param from The version that the peer has, if it has said so.
+ * @param known The version that the peer is known to have.
  */
-export function leaveOf(parts: Parts, exchange: number, from?: number): readonly StreamMessage[] {
+export function leaveOf(parts: Parts, exchange: number, known?: number): LeaveRequest {
   const { record, confirmed } = parts.self;
   const fits = (version: number): boolean =>
     record.backlogBytes(version, CHUNK_BYTES) < CHUNK_BYTES;
-  from ??= [0, confirmed].find(fits) ?? record.version - 1;
+  const from = known ?? [0, confirmed].find(fits) ?? record.version - 1;
   const deltas = deltasOf(parts, [{ record, from, unknown: true }]);
-  return sequence(parts, deltas, { type: "leave", exchange });
+  const through = deltas.at(-1)?.at(-1)?.entries.at(-1)?.version ?? from;
+  return {
+    messages: sequence(parts, deltas, { type: "leave", exchange }),
+    provenVersion: from > (known ?? 0) ? 0 : through,
+  };
 }
 
 function sequence(

@@ -2,7 +2,7 @@ import type { Address } from "../../strategy.ts";
 import { parseAddress } from "../../swim/members/address.ts";
 import type { DigestEntry, StreamMessage } from "../messages.ts";
 import { LEFT_KEY } from "../state/model.ts";
-import { REJECT_BEHIND, REJECT_CLUSTER, REJECT_LEAVING, REJECT_OVERLOADED } from "../messages.ts";
+import { REJECT_CLUSTER, REJECT_LEAVING, REJECT_OVERLOADED, REJECT_PARTIAL } from "../messages.ts";
 import { applyDelta, compare, countEntries, type Parts, prefixOf } from "../parts.ts";
 import type { ExchangeResult } from "../stats.ts";
 import { leaveOf, replyOf, requestOf } from "./stream_messages.ts";
@@ -22,8 +22,8 @@ export type StreamResult =
   | { readonly type: "answered"; readonly id: string }
   /** The address belongs to the local node. */
   | { readonly type: "self" }
-  /** The receiver of a leave lacks the entries after this version. */
-  | { readonly type: "behind"; readonly version: number }
+  /** The receiver of a leave has noted it, and is known to have the entries up to this version. */
+  | { readonly type: "noted"; readonly version: number }
   /** The peer is overloaded. */
   | { readonly type: "overloaded"; readonly retryMs: number }
   /** The exchange failed. */
@@ -35,7 +35,8 @@ export type StreamResult =
 
 interface OutboundExchange {
   readonly to: Address;
-  readonly isLeave: boolean;
+  /** That of a leave. Other exchanges have none. */
+  readonly provenVersion: number | undefined;
   readonly ended: (result: StreamResult) => void;
 }
 
@@ -75,10 +76,10 @@ export class Streams {
   ): void {
     const { turn, counts, settings: { streamTimeoutMs: timeoutMs } } = this.#parts;
     const exchange = ++this.#exchange;
-    this.#outbound.set(exchange, { to, isLeave: type === "leave", ended });
-    const messages = type === "leave"
+    const { messages, provenVersion } = type === "leave"
       ? leaveOf(this.#parts, exchange, from)
-      : requestOf(this.#parts, type, exchange);
+      : { messages: requestOf(this.#parts, type, exchange), provenVersion: undefined };
+    this.#outbound.set(exchange, { to, provenVersion, ended });
     counts.streamsOutbound++;
     if (type !== "leave") turn.count("eventLocalState");
     turn.emit({ type: "exchange", exchange, to, bytes: this.#encode(messages), timeoutMs });
@@ -133,10 +134,11 @@ export class Streams {
       table.left(source.id, source.generation);
       if (self.record.left) return this.#reject(exchange, REJECT_LEAVING, 0);
       const record = table.get(source.id);
-      // The marker is a node's last entry.
-      const isBehind = record?.generation === source.generation && !record.entry(LEFT_KEY);
-      if (isBehind && first.delta.length > 0) {
-        return this.#reject(exchange, REJECT_BEHIND, record.version);
+      const [block] = first.delta;
+      if (block !== undefined && record?.generation === source.generation) {
+        // The marker is a node's last entry.
+        const isWhole = block.from === 0 && record.entry(LEFT_KEY) !== undefined;
+        if (!isWhole) return this.#reject(exchange, REJECT_PARTIAL, record.version);
       }
       const ack = { type: "leaveAck" as const, ...prefixOf(this.#parts, echoed) };
       return this.#reply(exchange, [ack]);
@@ -176,22 +178,22 @@ export class Streams {
 
   #end(outbound: OutboundExchange, result: StreamResult): void {
     const { type } = result;
-    this.results[type === "failed" ? result.cause : type === "behind" ? "answered" : type]++;
+    this.results[type === "failed" ? result.cause : type === "noted" ? "answered" : type]++;
     outbound.ended(result);
   }
 
   #result(
     bytes: Uint8Array,
-    { to, isLeave }: OutboundExchange,
+    { to, provenVersion }: OutboundExchange,
   ): StreamResult & { readonly more?: boolean } {
     const { self, turn } = this.#parts;
     const messages = this.#decode(bytes);
     if (typeof messages === "string") return failedBy(messages);
-    const first = messages[0]!;
+    const first = messages[0]!, isLeave = provenVersion !== undefined;
     if (first.type === "reject") {
       if (first.code === REJECT_OVERLOADED) return { type: "overloaded", retryMs: first.a };
       if (first.code === REJECT_LEAVING && isLeave) return { type: "answered", id: "" };
-      if (first.code === REJECT_BEHIND && isLeave) return { type: "behind", version: first.a };
+      if (first.code === REJECT_PARTIAL && isLeave) return { type: "noted", version: first.a };
       if (first.code === REJECT_CLUSTER) return this.#foreign(to);
       return { type: "failed", cause: "unreachable", reason: `rejected with code ${first.code}` };
     }
@@ -214,7 +216,9 @@ export class Streams {
       turn.count("eventRemoteState");
       return { type: "answered", id: source.id, more: this.#apply(messages).more };
     }
-    return { type: "answered", id: source.id };
+    return isLeave
+      ? { type: "noted", version: provenVersion }
+      : { type: "answered", id: source.id };
   }
 
   #foreign(to: Address): StreamResult {

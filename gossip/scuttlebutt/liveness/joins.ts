@@ -133,7 +133,7 @@ export class Joins {
       case "failed":
         call.failures.push(failure(call, index, result.cause, result.reason));
         break;
-      case "behind": // only a leave ends so
+      case "noted": // only a leave ends so
         break;
       default:
         result satisfies never;

@@ -10,6 +10,7 @@ const TARGET_PEERS = 3;
 export interface LeavingOptions {
   readonly turn: Turn;
   readonly streams: Streams;
+  readonly self: NodeRecord;
   /** Timeout of one leave message; the whole leave may take twice as long. */
   readonly streamTimeoutMs: number;
 }
@@ -73,8 +74,9 @@ export class Leaving {
     this.#parts.streams.begin("leave", peer.addr, (result) => {
       call.active--;
       if (!this.#calls.has(call)) return;
-      if (result.type === "behind") {
-        call.reason = "it lacks this node's last writes";
+      if (result.type === "noted" && result.version >= this.#parts.self.version) call.acked++;
+      else if (result.type === "noted") {
+        call.reason = "it may lack this node's last writes";
         if (result.version > (from ?? -1)) this.#send(call, peer, result.version);
       } else if (result.type === "failed") call.reason = result.reason;
       else if (result.type === "answered") {

@@ -1,6 +1,8 @@
 // @ts-nocheck: test code
 import { assert, assertEquals } from "@std/assert";
 import { describe, it } from "node:test";
+import { decodeStream } from "../wire/codec.ts";
+import { block, Solo, source, TAG } from "./_harness.ts";
 import { FaultWorld, type Process } from "./_harness_world.ts";
 
 const SEEDS = [1, 2, 3, 4, 5, 6];
@@ -178,4 +180,52 @@ describe("scuttlebutt() under faults", () => {
       assertEquals(reader.core.node("n1").version, writer.core.localNode.version);
     });
   }
+});
+
+describe("a leave to a peer of release 0.9.0, which acknowledges any leave", () => {
+  /** Runs the writer's leave, and returns its outcome and the number of its exchanges. */
+  function leaveOf(writer, reader, isOld, failsAfter = Infinity) {
+    writer.leave();
+    let exchanges = 0;
+    for (let next; (next = writer.of("exchange")[0]); exchanges++) {
+      const { exchange, bytes } = next;
+      if (exchanges >= failsAfter) {
+        writer.step({ type: "exchangeFailed", exchange, reason: "reset" });
+        continue;
+      }
+      const replies = reader.request(...decodeStream(bytes, TAG));
+      const ack = { type: "leaveAck", source: source("r"), known: 2, exchange };
+      writer.respond(exchange, ...isOld ? [ack] : replies);
+    }
+    return { outcome: [...writer.of("done"), ...writer.of("failed")][0].type, exchanges };
+  }
+
+  function pairOf(keys) {
+    const [writer, reader] = [new Solo({ id: "w" }), new Solo({ id: "r" })];
+    writer.delta(block("r", []));
+    reader.delta(block("w", []));
+    for (let i = 0; i < keys; i++) writer.upsert(`shard/${i}`, "x".repeat(1_000));
+    return [writer, reader];
+  }
+
+  for (const keys of [10, 300, 5_000]) {
+    it(`delivers the last writes of a node with ${keys} kB of keys`, () => {
+      const [writer, reader] = pairOf(keys);
+      assertEquals(leaveOf(writer, reader, true).outcome, "done");
+      assertEquals(reader.core.node("w").version, writer.core.localNode.version);
+    });
+  }
+
+  it("fails if the peer may lack them", () => {
+    assertEquals(leaveOf(...pairOf(300), true, 1).outcome, "failed");
+    assertEquals(leaveOf(...pairOf(5_000), true, 2).outcome, "failed");
+  });
+
+  it("costs a current peer that has them no second exchange", () => {
+    const [writer, reader] = pairOf(300);
+    for (let from = 0; from < 300; from += 50) {
+      reader.delta(block("w", writer.core.localNode.entries.slice(from, from + 50), { from }));
+    }
+    assertEquals(leaveOf(writer, reader, false), { outcome: "done", exchanges: 1 });
+  });
 });

@@ -2,7 +2,7 @@
 import { assert, assertEquals } from "@std/assert";
 import { describe, it } from "node:test";
 import { addressOf, block, entry, LABEL, Solo, source, TAG } from "./_harness.ts";
-import { REJECT_BEHIND, REJECT_VERSION, type StreamMessage } from "../messages.ts";
+import { REJECT_PARTIAL, REJECT_VERSION, type StreamMessage } from "../messages.ts";
 import { encodeStream } from "../wire/codec.ts";
 
 function replyFrom(id: string, label = LABEL): StreamMessage {
@@ -260,9 +260,9 @@ describe("leave", () => {
     solo.leave();
     const reject = (code, a) =>
       solo.respond(solo.of("exchange")[0]!.exchange, { type: "reject", code, a, b: 0 });
-    for (const version of [0, 1, 1]) reject(REJECT_BEHIND, version);
+    for (const version of [0, 1, 1]) reject(REJECT_PARTIAL, version);
     assertEquals(solo.of("exchange"), []);
-    assert(solo.of("failed")[0]!.error.includes("lacks this node's last writes"));
+    assert(solo.of("failed")[0]!.error.includes("may lack this node's last writes"));
 
     solo.leave();
     reject(REJECT_VERSION, 0);
