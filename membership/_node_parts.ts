@@ -81,7 +81,9 @@ export function nodeParts(options: ResolvedNodeOptions, self: NodeSelf): NodePar
   });
   const core = new LocalCore(options, address.ofCore);
   const [counted, refused, observersFailed] = [new Tally(), new Tally(), new Tally()];
-  const transport = gossipTransport(options, (from, message) => {
+  const failed = (method: string, error: unknown): void =>
+    reports.error("error", `the transport's ${method}() failed`, error);
+  const transport = gossipTransport(options, failed, (from, message) => {
     refused.add("secret");
     reports.security(message, { from });
   });

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { synchronous } from "../kit/pure/synchronous.ts";
 import { hostPort, isUnspecified, parseIp, splitHostPort } from "../kit/pure/ip.ts";
 import type { Discovery } from "../discovery/discovery.ts";
 import type { DnsResolver } from "../discovery/dns_resolver.ts";
@@ -211,7 +212,9 @@ export function resolveNodeOptions(options: NodeOptions): ResolvedNodeOptions {
   if (options.random !== undefined) assertFunction("create a node", "random", options.random);
   const gossip = checkGossip(options.gossip) ?? swim();
   const random = options.random ?? cryptoRandom();
-  const generated = options.name === undefined ? gossip.newName?.(random) : undefined;
+  const generated = options.name === undefined
+    ? synchronous(gossip.newName?.(random), "newName()")
+    : undefined;
   const name = text("name", generated ?? options.name, 1);
   const sharder = methods("sharder", options.sharder, ["place"]) ?? ring({ tokens: 512 });
   const tags = checkTags("create a node", options.tags === undefined ? {} : options.tags);

@@ -1,3 +1,4 @@
+import { synchronous } from "../kit/pure/synchronous.ts";
 import { misuse, withDefaults } from "../kit/pure/options.ts";
 import { compareNames } from "../kit/pure/names.ts";
 import type { LookupKey } from "./key.ts";
@@ -84,7 +85,7 @@ export function sharder(
   withDefaults("create a sharder", options, {
     describe: (_peer: Peer): Omit<NodeSpec, "name"> => ({}),
   });
-  const nothing = algorithm.place([]);
+  const nothing = synchronous(algorithm.place([]));
   return new PeerSharder(algorithm, options, peers, { read: nothing, readWrite: nothing });
 }
 
@@ -121,26 +122,29 @@ class PeerSharder implements Sharder {
     const owners = [...byName.values()].filter(({ state }) => state !== "viewer")
       .sort((a, b) => compareNames(a.name, b.name));
     const nodes = owners.map((peer): Node =>
-      options.describe === undefined ? peer.name : { ...options.describe(peer), name: peer.name }
+      options.describe === undefined
+        ? peer.name
+        : { ...synchronous(options.describe(peer)), name: peer.name }
     );
     const writable = nodes.filter((_, i) => owners[i]!.state === "participant");
 
-    const read = before.read.update(nodes);
+    const read = synchronous(before.read.update(nodes));
     // Deriving from a superset generates no tokens. Use the previous placement if it is one; `read`
     // always is.
     const known = new Set(before.readWrite.nodes);
     const had = owners.every(({ name, state }) => state !== "participant" || known.has(name));
     const readWrite = writable.length === nodes.length
       ? read
-      : (had ? before.readWrite : read).update(writable);
-    const value = (name: string) => byName.get(name)!;
+      : synchronous((had ? before.readWrite : read).update(writable));
+    const locatorOf = (placement: Placement) =>
+      synchronous(placement.project((name) => byName.get(name)!));
 
     this.algorithm = algorithm;
     this.peers = Object.freeze(owners);
     this.#options = options;
     this.#placements = { read, readWrite };
-    this.#read = read.project(value);
-    this.#readWrite = readWrite === read ? this.#read : readWrite.project(value);
+    this.#read = locatorOf(read);
+    this.#readWrite = readWrite === read ? this.#read : locatorOf(readWrite);
     Object.freeze(this);
   }
 

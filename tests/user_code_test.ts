@@ -4,16 +4,20 @@
  *
  * @module
  */
-import { assert, assertEquals, assertStringIncludes } from "@std/assert";
+import { assert, assertEquals, assertStringIncludes, assertThrows } from "@std/assert";
 import { describe, it } from "node:test";
+import { scuttlebutt } from "../gossip/scuttlebutt/scuttlebutt.ts";
+import { swim } from "../gossip/swim/swim.ts";
 import { SILENT } from "../kit/logger.ts";
 import { Node } from "../membership/node.ts";
 import { MAX_CHUNK_WAIT_MS } from "../raft/driver/snapshot_chunks.ts";
 import { initialVoters, Journal, line, refused, VirtualTime } from "../raft/node/_harness_nodes.ts";
+import { wrapped } from "../raft/node/_harness_nodes.ts";
 import { alone, inResults, session } from "../raft/node/_harness_user_code.ts";
 import { startFaulty, withGroup } from "../raft/node/_harness_user_code.ts";
-import { ring, xxh64 } from "../shard/mod.ts";
+import { ring, sharder, xxh64 } from "../shard/mod.ts";
 import { memoryNetwork } from "../transport/memory/memory.ts";
+import { shareTransport } from "../transport/shared.ts";
 import { FAULTS, misbehaving } from "./support/user_code.ts";
 
 const [NEVER, WRONG_TYPE] = [FAULTS["never settles"], FAULTS["returns a wrong type"]];
@@ -34,15 +38,39 @@ const TABLE = [
   ["a RaftNode reports a failed snapshot and keeps its log", keepsLog, [
     "stateMachine.snapshot",
     "snapshots.create",
+    "snapshots.latest",
     "sink.write",
     "sink.commit",
   ]],
   ["a Raft group replicates", replicates, ["transport.dial", "logger.debug"]],
+  ["a Raft member closes", closes, ["conn.abort"]],
+  ["a node fails to start or names the cause", namesFailedServe, [
+    "raft.transport.serve",
+    "gossip.transport.serve",
+    "shared.transport.serve",
+  ]],
+  ["a Node exchanges its state again afterwards", exchangesAgain, [
+    "conn.abort",
+    "conn.setReadDeadline",
+    "core.step",
+    "core.reader",
+  ]],
+  ["the caller gets no promise", getsNoPromise, [
+    "algorithm.place",
+    "placement.update",
+    "placement.project",
+    "options.describe",
+    "hash.stream",
+    "stream.write",
+    "strategy.create",
+    "strategy.newName",
+  ]],
   ["a new member catches up afterwards", catchesUp, [
     "leader.snapshots.read",
     "leader.source.close",
     "leader.conn.write",
     "leader.conn.read",
+    "learner.snapshots.latest",
     "learner.snapshots.receive",
     "learner.sink.write",
     "learner.snapshots.read",
@@ -79,6 +107,11 @@ for (const [outcome, check, places] of TABLE) {
       for (const [name, misbehave] of Object.entries(FAULTS)) {
         // A write that returns at once is indistinguishable from one that has worked.
         if (place === "sink.write" && misbehave === WRONG_TYPE) continue;
+        // Creating a sharder reads nothing of these results.
+        const isUnread = ["stream.write", "options.describe", "placement.project"].includes(place);
+        if (isUnread && misbehave === WRONG_TYPE) {
+          continue;
+        }
         const [method, part, member] = place.split(".").reverse();
         const fault = { isOn: true, calls: 0 };
         const wrap = (target) => misbehaving(target, method, misbehave, fault);
@@ -159,6 +192,85 @@ async function replicates(group, row) {
   assertEquals([a.failure, row.fault.calls > 0], [undefined, true]);
   row.fault.isOn = false;
   await group.agree(["a"]);
+}
+
+async function closes(group, row) {
+  const options = { bootstrap: initialVoters(["a", "b"]), logger: SILENT };
+  await group.start("a", { ...options, ...raftOptions(group, "a", row) });
+  await group.start("b", options);
+  await group.time.value((await group.leader()).propose(line("a")));
+  await group.stop("a");
+  assert(row.fault.calls > 0);
+}
+
+async function namesFailedServe(group, { member, misbehave, fault, wrap }) {
+  const { warnings, logger } = recorder();
+  const transport = wrap(group.transport(A));
+  const own = member === "shared" ? shareTransport(transport).gossip : transport;
+  const options = { name: "a", clusterName: "test", advertiseAddr: A, clock: group.time };
+  const node = member !== "raft" && new Node({ ...options, logger, transport: own });
+  const started = node ? node.start([]) : group.start("a", { ...alone, logger, transport });
+  const { error } = await group.time.settled(started);
+  await group.time.pass(100);
+  // A shared transport belongs to no node, and so logs to the console.
+  if (misbehave === FAULTS.throws || (misbehave === FAULTS.rejects && member !== "shared")) {
+    const told = [error?.message, node && node.health.lastError?.message, ...warnings];
+    assertStringIncludes(told.join(), "database is locked");
+  }
+  if (node) await group.time.value(node.stop());
+  assertEquals(fault.calls, 1);
+}
+
+async function exchangesAgain({ time: clock }, { part, fault, wrap }) {
+  const network = memoryNetwork();
+  const shared = { clusterName: "test", clock, logger: SILENT };
+  const inner = network.transport(A);
+  const serve = (handlers) =>
+    inner.serve({ ...handlers, connection: (conn) => handlers.connection(wrap(conn)) });
+  const options = part === "conn" ? { transport: wrapped(inner, { serve }) } : {
+    transport: inner,
+    gossip: { name: "own", create: (context) => wrap(swim().create(context)) },
+  };
+  fault.isOn = false;
+  const a = new Node({ ...shared, name: "a", advertiseAddr: A, ...options });
+  const b = new Node({ ...shared, name: "b", advertiseAddr: B, transport: network.transport(B) });
+  await clock.value(a.start([]));
+  fault.isOn = true;
+  // A request that ends early makes the node reset its connection.
+  await clock.settled(network.transport("10.0.0.3:80").dial(A).then((conn) => conn.close()));
+  await clock.settled(b.start([A]));
+  fault.isOn = false;
+  await clock.value(b.start([A]));
+  await clock.until("each knows the other", () => a.peers.length + b.peers.length === 4);
+  for (const node of [a, b]) await clock.value(node.stop());
+  assert(fault.calls > 0);
+}
+
+function getsNoPromise(_, { part, misbehave, fault, wrap }) {
+  const peers = [{ name: "a", addr: A, self: false, state: "participant" }];
+  const hashed = (hash) =>
+    sharder(ring({ hash: { name: "own", hash: xxh64.hash, ...hash } }), peers);
+  const own = { name: "own", place: (nodes) => wrap(wrapped(ring().place(nodes), { update })) };
+  const update = (nodes) => own.place(nodes);
+  const create = {
+    algorithm: () => sharder(wrap(ring()), peers),
+    placement: () => sharder(own, peers),
+    options: () => sharder(ring(), peers, { describe: wrap({ describe() {} }).describe }),
+    hash: () => hashed({ stream: wrap(xxh64).stream }),
+    stream: () => hashed({ stream: () => wrap(xxh64.stream()) }),
+    strategy: () =>
+      new Node({
+        advertiseAddr: A,
+        clusterName: "test",
+        transport: memoryNetwork().transport(A),
+        gossip: wrap(scuttlebutt()),
+      }),
+  }[part];
+  if (misbehave === NEVER || misbehave === FAULTS.rejects) {
+    assertThrows(create, TypeError, "must be synchronous");
+  } else assertThrows(create);
+  assert(fault.calls > 0);
+  return Promise.resolve();
 }
 
 /** Adds a learner that needs a snapshot, until the misbehaving method has been called. */
@@ -285,3 +397,32 @@ async function failsToStart({ time: clock }, { wrap }) {
   assertStringIncludes(error.message, "'advertiseAddr' must resolve");
   await clock.value(node.stop());
 }
+
+describe("a Scuttlebutt node's changeState() ends with the cause if", () => {
+  for (const name of ["throws", "rejects", "returns a wrong type"]) {
+    it(`transport.send() ${name}`, async () => {
+      const [clock, network] = [new VirtualTime(), memoryNetwork()];
+      const fault = { isOn: false, calls: 0 };
+      const gossip = scuttlebutt();
+      const shared = { clusterName: "test", clock, logger: SILENT, gossip };
+      const transport = misbehaving(network.transport(A), "send", FAULTS[name], fault);
+      const a = new Node({ ...shared, name: "a", advertiseAddr: A, transport });
+      const b = new Node({
+        ...shared,
+        name: "b",
+        advertiseAddr: B,
+        transport: network.transport(B),
+      });
+      await clock.value(b.start([]));
+      await clock.value(a.start([B]));
+      fault.isOn = true;
+      let outcome = "waits";
+      a.changeState("participant").then(() => outcome = "done", ({ message }) => outcome = message);
+      await clock.pass(31_000);
+      assertStringIncludes(outcome, name === "returns a wrong type" ? "packets" : "is locked");
+      fault.isOn = false;
+      await clock.value(a.changeState("terminating"));
+      for (const node of [a, b]) await clock.value(node.stop());
+    });
+  }
+});

@@ -3,7 +3,10 @@
  *
  * @module
  */
+import { lastResort, logtape } from "../kit/logger.ts";
+import { guardedTransport } from "./conn/guarded.ts";
 import { Protocols } from "./protocols/protocols.ts";
+import { inheritRouteGuard } from "./secure/route_guard.ts";
 import type { Transport } from "./transport.ts";
 import { assertNoOptions } from "../kit/pure/arguments.ts";
 
@@ -54,7 +57,15 @@ export interface SharedTransport<T extends Transport> {
  */
 export function shareTransport<T extends Transport>(transport: T): SharedTransport<T> {
   assertNoOptions("share a transport", arguments[1]);
-  const protocols = new Protocols(transport, { names: false, closesWithLast: true });
+  const guarded = guardedTransport(transport, (method, error) => {
+    const message = `the transport's ${method}() failed`;
+    logtape().error(message, { error });
+    lastResort("error", message, { error });
+  });
+  const protocols = new Protocols(Object.assign(guarded, inheritRouteGuard(transport)), {
+    names: false,
+    closesWithLast: true,
+  });
   const gossip = protocols.unnamed("gossip");
   return Object.freeze({
     // Members outside the `Transport` interface are forwarded to the underlying transport.

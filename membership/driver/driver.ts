@@ -3,6 +3,8 @@
  *
  * @module
  */
+import { synchronous } from "../../kit/pure/synchronous.ts";
+import { callGuarded } from "../../kit/guard.ts";
 import { closeInTime } from "../../kit/scheduling/clock_waits.ts";
 import type {
   Address,
@@ -92,8 +94,12 @@ export class OperationError extends Error {
   /** For a leave, the number of peers tried, if the protocol reports it. */
   readonly attempted: number | undefined;
   /** Creates the error from the effect. */
-  constructor({ cause, error, failures, attempted }: GossipEffect & { type: "failed" }) {
-    super(error);
+  constructor(
+    { cause, error, failures, attempted }: GossipEffect & { type: "failed" },
+    sendFailure?: ErrorOptions,
+  ) {
+    const why = sendFailure ? `; the transport's send() failed: ${wordOf(sendFailure.cause)}` : "";
+    super(error + why, sendFailure);
     this.reason = cause;
     this.failures = failures;
     this.attempted = attempted;
@@ -111,6 +117,8 @@ export interface Outcome {
 interface Operation {
   readonly resolve: (outcome: Outcome) => void;
   readonly reject: (error: unknown) => void;
+  /** The last error of the transport's `send` since the operation began. */
+  sendFailure?: ErrorOptions;
 }
 
 /**
@@ -168,7 +176,7 @@ export class Driver {
       requestTimeoutMs: options.requestTimeoutMs ?? 2_000,
       acceptedTimeoutMs: options.acceptedTimeoutMs ?? 10_000,
       maxAcceptedExchanges: options.maxAcceptedExchanges ?? 128,
-      reader: () => this.#core.current.reader("request"),
+      reader: () => synchronous(this.#core.current.reader("request"), "reader()"),
       request: (exchange, bytes) => this.#feed({ type: "request", exchange, bytes }),
       replied: (exchange, ok) => this.#feed({ type: "replied", exchange, ok }),
       refused: (reason, error) => this.#refuse(reason, error),
@@ -214,7 +222,7 @@ export class Driver {
     return this.#operate((operation) => ({ type: "join", operation, addresses }));
   }
 
-  /** Changes state; resolves once the update is broadcast. @throws {OperationError} When the change is illegal. */
+  /** Changes state; resolves once the update is broadcast. @throws {OperationError} When the change is illegal, or times out. */
   changeState(state: PeerState, fingerprint?: number): Promise<Outcome> {
     const change = { state, ...(fingerprint !== undefined && { fingerprint }) };
     return this.#operate((operation) => ({ type: "changeState", operation, ...change }));
@@ -280,7 +288,8 @@ export class Driver {
   #step(input: GossipInput): void {
     let effects: readonly GossipEffect[];
     try {
-      effects = this.#core.current.step(input, this.#clock.now());
+      effects = synchronous(this.#core.current.step(input, this.#clock.now()), "step()");
+      if (!Array.isArray(effects)) throw new TypeError("'step' must return an array of effects");
     } catch (error) {
       this.#host.faulted(error);
       if ("operation" in input) this.#takeOperation(input.operation)?.reject(error);
@@ -300,13 +309,9 @@ export class Driver {
   #perform(effect: GossipEffect): void {
     switch (effect.type) {
       case "send": {
-        const sent: unknown = this.#transport.send(
-          effect.to,
-          effect.bytes,
-          effect.replaces === undefined ? undefined : { replaces: effect.replaces },
-        );
-        // A user's transport may be asynchronous.
-        if (sent instanceof Promise) sent.catch((error) => this.#host.faulted(error));
+        const { to, bytes, replaces } = effect;
+        const options = replaces === undefined ? undefined : { replaces };
+        callGuarded(() => this.#transport.send(to, bytes, options), this.#sendFailed);
         break;
       }
       case "exchange":
@@ -327,9 +332,12 @@ export class Driver {
       case "done":
         this.#takeOperation(effect.operation)?.resolve(effect);
         break;
-      case "failed":
-        this.#takeOperation(effect.operation)?.reject(new OperationError(effect));
+      case "failed": {
+        const operation = this.#takeOperation(effect.operation);
+        const sendFailure = effect.cause === "timeout" ? operation?.sendFailure : undefined;
+        operation?.reject(new OperationError(effect, sendFailure));
         break;
+      }
       case "refused":
         this.#host.refused(effect.refusal);
         break;
@@ -346,6 +354,11 @@ export class Driver {
         effect satisfies never;
     }
   }
+
+  readonly #sendFailed = (cause: unknown): void => {
+    for (const operation of this.#operations.values()) operation.sendFailure = { cause };
+    this.#host.faulted(cause);
+  };
 
   #takeOperation(operation: number): Operation | undefined {
     const pending = this.#operations.get(operation);
@@ -371,7 +384,7 @@ export class Driver {
         clock: this.#clock,
         to: effect.to,
         bytes: effect.bytes,
-        reader: this.#core.current.reader("response"),
+        reader: synchronous(this.#core.current.reader("response"), "reader()"),
         timeoutMs: effect.timeoutMs,
         abort,
         release: (conn) => this.#track(this.#lingering.close(conn)),

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { synchronous } from "../../kit/pure/synchronous.ts";
 import { ownsKeys } from "../../gossip/keys.ts";
 import type { Address, GossipContext, GossipCore } from "../../gossip/strategy.ts";
 import { tagsField } from "../../gossip/tags.ts";
@@ -45,7 +46,7 @@ export class LocalCore {
   setTags(tags: Tags, hasStepped: boolean): void {
     this.#requireTags("set the tags");
     if (!hasStepped) return this.#replace({ ...this.#identity, tags });
-    this.#current.setTags!(tags);
+    synchronous(this.#current.setTags!(tags), "setTags()");
     this.#identity = { ...this.#identity, tags };
   }
 
@@ -63,7 +64,7 @@ export class LocalCore {
   #create({ address, tags }: Identity): GossipCore {
     const { gossip, name, clusterName, generation, random, clock } = this.#options;
     const context = { name, address, clusterName, generation, random, now: clock.now() };
-    return gossip.create({ ...context, ...tagsField(tags) });
+    return synchronous(gossip.create({ ...context, ...tagsField(tags) }), "create()");
   }
 
   #requireTags(action: string): void {

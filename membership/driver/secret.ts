@@ -6,6 +6,7 @@
  */
 import { decrypt, encrypt } from "../../gossip/swim/wire/transforms/encryption.ts";
 import { cryptoRandom } from "../../kit/random.ts";
+import { guardedTransport, type MethodFailed } from "../../transport/conn/guarded.ts";
 import { secured } from "../../transport/rpc/secret.ts";
 import { deriveKey } from "../../transport/secure/keys.ts";
 import { routeGuardOf } from "../../transport/secure/route_guard.ts";
@@ -14,9 +15,11 @@ import type { ResolvedNodeOptions } from "../options.ts";
 
 /** Returns the transport that the node gossips over. `refused` gets a log message. */
 export function gossipTransport(
-  { transport, secret, acceptedSecrets }: ResolvedNodeOptions,
+  { transport: given, secret, acceptedSecrets }: ResolvedNodeOptions,
+  failed: MethodFailed,
   refused: (from: string, message: string) => void,
 ): Transport {
+  const transport = guardedTransport(given, failed);
   if (secret === undefined) return transport;
   const keys = [secret, ...acceptedSecrets].map((one) => deriveKey(one, "gossip packets"));
   // The node's own `random` may be seeded, which would repeat nonces.

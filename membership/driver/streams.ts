@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { synchronous } from "../../kit/pure/synchronous.ts";
 import type { MessageReader } from "../../gossip/strategy.ts";
 import { joined } from "../../kit/pure/joined.ts";
 import { SecretError } from "../../transport/rpc/secret.ts";
@@ -55,7 +56,7 @@ export class Streams {
             : "Cannot read the message as the stream ended before it was complete",
         );
       }
-      if (reader.push(chunk)) return reader.bytes;
+      if (synchronous(reader.push(chunk), "push()")) return reader.bytes;
     }
   }
 

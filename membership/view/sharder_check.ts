@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { synchronous } from "../../kit/pure/synchronous.ts";
 import type { GossipCore } from "../../gossip/strategy.ts";
 import { listed } from "../../kit/pure/words.ts";
 import type { Peer } from "../../shard/peer.ts";
@@ -26,7 +27,7 @@ export function fingerprintOf(algorithm: Algorithm): number | undefined {
     const sample = sharder(algorithm, peers);
     let hash = 0x811c9dc5;
     for (let key = 0; key < SAMPLE_KEYS; key++) {
-      const { name } = sample.lookup(`key-${key}`, 1)[0]!;
+      const { name } = synchronous(sample.lookup(`key-${key}`, 1), "lookup()")[0]!;
       hash = Math.imul(hash ^ SAMPLE_NAMES.indexOf(name), 0x01000193);
     }
     return hash >>> 0;
@@ -69,7 +70,9 @@ export class SharderCheck {
   get mismatches(): readonly string[] {
     const core = this.#core.current;
     const differing = core.peers.filter(({ name, self, state }) => {
-      const declared = self || state === "viewer" ? undefined : core.fingerprintOf?.(name);
+      const declared = self || state === "viewer"
+        ? undefined
+        : synchronous(core.fingerprintOf?.(name), "fingerprintOf()");
       return declared !== undefined && declared !== (this.fingerprint ?? declared);
     });
     return Object.freeze(selected(differing, this.#byTags).map(({ name }) => name));

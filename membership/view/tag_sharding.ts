@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { synchronous } from "../../kit/pure/synchronous.ts";
 import { checkTags } from "../../gossip/tags.ts";
 import { assertKnown } from "../../kit/pure/options.ts";
 import { listed, shown } from "../../kit/pure/words.ts";
@@ -70,7 +71,9 @@ export function checkShardByTags(given: ShardByTags, algorithm: Algorithm): Shar
   const unset = Object.keys(wanted).find((key) => !Object.hasOwn(select, key));
   if (unset !== undefined) throw fail(`'shardByTags.select.${unset}' must be a string`, undefined);
   try {
-    if (given.weight !== undefined) algorithm.place([{ name: "a", weight: 2 }]);
+    if (given.weight !== undefined) {
+      synchronous(algorithm.place([{ name: "a", weight: 2 }]), "place()");
+    }
   } catch (cause) {
     const rule =
       "'shardByTags.weight' needs a sharder with weights, such as ring() or rendezvous()";

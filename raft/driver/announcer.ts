@@ -87,6 +87,12 @@ export class Announcer {
     this.#warn("a member cannot be reached", subject, fields, needsOperator);
   }
 
+  /** Warns that a method of the user's transport failed, which nothing awaits. */
+  transportFailed(method: string, error: unknown): void {
+    const message = `the transport's ${method}() failed`;
+    this.#warn(message, message, { error }, true);
+  }
+
   /** Warns about a weak set-up, or a peer without the secret. */
   security(message: string, fields: LogFields = {}): void {
     this.#warn(message, message, fields, true);

@@ -23,7 +23,7 @@ import { retriedRead, watchedRead } from "./watched_read.ts";
 export interface SnapshotsOptions {
   readonly id: NodeId;
   readonly clock: Clock;
-  readonly store: Pick<SnapshotStore, "latest" | "retain">;
+  readonly store: Pick<SnapshotStore, "retain">;
   readonly timed: TimedStore;
   readonly log: LogStore;
   readonly applier: Pick<Applier<never>, "capture" | "position" | "waitingRestores">;
@@ -168,7 +168,7 @@ export class Snapshots {
   /** Performs a `sendSnapshot` effect. */
   async send({ to, term, atLeast }: Extract<RaftEffect, { type: "sendSnapshot" }>): Promise<void> {
     if (this.#sending.has(to)) return; // the current transfer will report its outcome
-    const { id, clock, store, timed, send, feed, failed } = this.#options;
+    const { id, clock, timed, send, feed, failed } = this.#options;
     const backoff = this.#backoffs.get(to);
     if (backoff !== undefined && clock.now() < backoff.until) {
       return feed({ type: "snapshotSent", node: to, ok: false }); // retried on a later heartbeat
@@ -178,7 +178,7 @@ export class Snapshots {
     let ok = false;
     let isUnreadable = false;
     try {
-      const stored = store.latest(atLeast);
+      const stored = timed.latest(atLeast);
       const meta = stored === undefined || stored.id === this.#unreadable?.id
         ? await this.take()
         : stored;
@@ -211,9 +211,9 @@ export class Snapshots {
 
   /** Chooses the destination of an incoming snapshot. */
   async begin({ from, term, meta }: SnapshotMessage): Promise<SnapshotDestination> {
-    const { store, timed, applier } = this.#options;
+    const { timed, applier } = this.#options;
     if (this.#closed) return { type: "refused", detail: "The node is closed" };
-    if (meta.index <= applier.position.index || store.latest(meta.index)?.id === meta.id) {
+    if (meta.index <= applier.position.index || timed.latest(meta.index)?.id === meta.id) {
       return { type: "held" };
     }
     if (applier.waitingRestores >= MAX_WAITING_RESTORES) {
@@ -295,8 +295,8 @@ export class Snapshots {
    * transfers limits the rate. The file is not deleted, as the error may be transient.
    */
   #replace(meta: SnapshotMeta, error: unknown): void {
-    const { store, failed } = this.#options;
-    if (this.#closed || store.latest()?.id !== meta.id || this.#unreadable?.id === meta.id) return;
+    const { timed, failed } = this.#options;
+    if (this.#closed || timed.latest()?.id !== meta.id || this.#unreadable?.id === meta.id) return;
     this.#unreadable = meta;
     failed("could not read the latest snapshot, and takes a new one", error);
     this.take().catch(() => {}); // already reported through `failed`
@@ -326,7 +326,7 @@ export class Snapshots {
   }
 
   async #take(): Promise<SnapshotMeta> {
-    const { applier, clock, config: appliedConfig, store, timed, feed, stored } = this.#options;
+    const { applier, clock, config: appliedConfig, timed, feed, stored } = this.#options;
     const { captured, meta } = await new Promise<{ captured: Captured; meta: SnapshotMeta }>(
       (resolve) => {
         applier.capture((captured) => {
@@ -363,7 +363,7 @@ export class Snapshots {
         captured.release(); // commands need not wait for the sync
         await sink.commit();
         // The log would be compacted behind nothing.
-        if (store.latest(meta.index) === undefined) {
+        if (timed.latest(meta.index) === undefined) {
           throw new Error("the snapshot store does not list the snapshot that it has committed");
         }
       } catch (error) {

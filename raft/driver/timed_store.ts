@@ -3,9 +3,10 @@
  *
  * @module
  */
+import { synchronous } from "../../kit/pure/synchronous.ts";
 import type { Clock } from "../../kit/clock.ts";
 import { callGuarded } from "../../kit/guard.ts";
-import type { SnapshotMeta } from "../core/entry.ts";
+import type { Index, SnapshotMeta } from "../core/entry.ts";
 import type { SnapshotOrigin, SnapshotSink, SnapshotSource, SnapshotStore } from "../log_store.ts";
 import { MAX_CHUNK_WAIT_MS } from "./snapshot_chunks.ts";
 
@@ -16,7 +17,7 @@ interface Call {
 }
 
 /** The transfers of a store. Each of their calls fails if it takes {@link MAX_CHUNK_WAIT_MS}. */
-export class TimedStore implements Pick<SnapshotStore, "create" | "receive" | "read"> {
+export class TimedStore implements Pick<SnapshotStore, "latest" | "create" | "receive" | "read"> {
   readonly #store: SnapshotStore;
   readonly #clock: Clock;
   /** Oldest first. They share a timer, since a snapshot may have millions of small chunks. */
@@ -27,6 +28,13 @@ export class TimedStore implements Pick<SnapshotStore, "create" | "receive" | "r
   constructor(store: SnapshotStore, clock: Clock) {
     this.#store = store;
     this.#clock = clock;
+  }
+
+  /** @throws {TypeError} When the store returns anything but a snapshot's metadata or `undefined`. */
+  latest(atLeast?: Index): SnapshotMeta | undefined {
+    const meta = synchronous(this.#store.latest(atLeast), "latest()");
+    if (meta === undefined || typeof meta?.id === "string") return meta;
+    throw new TypeError("'latest' must return a snapshot's metadata or undefined");
   }
 
   async create(meta: SnapshotMeta): Promise<SnapshotSink> {

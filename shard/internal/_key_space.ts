@@ -1,3 +1,4 @@
+import { synchronous } from "../../kit/pure/synchronous.ts";
 import { misuse, withDefaults } from "../../kit/pure/options.ts";
 import { type Kernel, kernel } from "../hash/_kernel.ts";
 import type { HashFamily } from "../hash/family.ts";
@@ -58,9 +59,7 @@ export class KeySpace {
   }
 
   cut(hash: bigint): bigint {
-    // The conversion below refuses a user's asynchronous hash, whose failure must not end the process.
-    (hash as unknown as Partial<Promise<never>>).catch?.(() => {});
-    return BigInt.asUintN(this.short ? 32 : 64, hash);
+    return BigInt.asUintN(this.short ? 32 : 64, synchronous(hash));
   }
 
   split(value: bigint): number {

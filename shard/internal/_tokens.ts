@@ -1,3 +1,4 @@
+import { synchronous } from "../../kit/pure/synchronous.ts";
 import type { KeySpace } from "./_key_space.ts";
 import type { Roster } from "./_roster.ts";
 import { TOKENS_PER_CALL } from "../hash/_kernel.ts";
@@ -70,34 +71,22 @@ function fillForeign(
   name: string,
   { tokens: { high, low }, at, count }: Target,
 ): void {
-  const stream = keys.family.stream?.() ?? rehashing(keys);
-  stream.write(new TextEncoder().encode(name));
-  const byte = new Uint8Array(1);
+  const stream = synchronous(keys.family.stream?.()) ?? rehashing(keys);
+  synchronous(stream.write(new TextEncoder().encode(name)));
   for (let t = 0; t < count; t++) {
-    byte[0] = t;
-    stream.write(byte);
+    stream.write(new Uint8Array([t]));
     const token = keys.cut(stream.digest());
-    const top = Number(token >> 32n);
     const bottom = Number(token & 0xffff_ffffn);
-    high[at + t] = keys.short ? bottom : top;
+    high[at + t] = keys.short ? bottom : Number(token >> 32n);
     low[at + t] = keys.short ? 0 : bottom;
   }
 }
 
 /** Emulates streaming for a family without it, by rehashing all input for each digest. */
 function rehashing({ family }: KeySpace): HashStream {
-  let bytes = new Uint8Array(256);
-  let length = 0;
+  const bytes: number[] = [];
   return {
-    write(chunk) {
-      if (length + chunk.length > bytes.length) {
-        const longer = new Uint8Array(2 * (length + chunk.length));
-        longer.set(bytes);
-        bytes = longer;
-      }
-      bytes.set(chunk, length);
-      length += chunk.length;
-    },
-    digest: () => family.hash(bytes.slice(0, length)),
+    write: (chunk) => bytes.push(...chunk),
+    digest: () => family.hash(new Uint8Array(bytes)),
   };
 }
