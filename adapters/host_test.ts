@@ -149,15 +149,13 @@ describe("adapters on a client or a function", NEEDS, () => {
   it("wait for a pending join no longer than an ordinary start, if they are caches", async () => {
     const { promise, resolve } = Promise.withResolvers();
     const cache = keyvStore(promise, { name: "early", evict: "lru" });
+    // Both calls seem to have begun 10 s ago.
+    const { now } = performance;
+    performance.now = () => now.call(performance) - 10_000;
     const [read, kept] = [cache.get("k"), secondaryStorage(promise).set("early", "1", 60)];
-    const now = performance.now.bind(performance);
-    performance.now = () => now() + 10_000;
-    try {
-      await assertRejects(() => read, ClusterError, "after 10000 ms");
-      resolve(client);
-    } finally {
-      delete performance.now;
-    }
+    performance.now = now;
+    await assertRejects(() => read, ClusterError, "after 10000 ms");
+    resolve(client);
     await kept;
     assertEquals(await cache.set("k", "1"), true);
   });
