@@ -61,7 +61,7 @@ export interface ControllerOptions {
   readonly evictAfterMs: number;
   readonly rebalanceDelayMs?: number | undefined;
   readonly fullMembers?: (() => readonly MemberId[]) | undefined;
-  /** Caps protocol upgrades, for the sake of members that are about to join. */
+  /** Caps protocol upgrades, for the sake of members that are about to join or have just left. */
   readonly maxLevel?: () => number;
   readonly logger: Logger;
   readonly fail: Faults["fail"];

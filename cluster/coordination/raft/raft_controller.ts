@@ -66,6 +66,8 @@ export function raftController(
   let activeTerm = 0;
   const controller = new Controller({
     ...options,
+    // A learner applies the log until it is removed, and halts at a level that it does not speak.
+    maxLevel: () => votes.hasDepartedLearner ? 0 : options.maxLevel?.() ?? Infinity,
     log: {
       propose: async (command) => {
         if (command.type === "evict" && await votes.keeps(command)) {

@@ -2,6 +2,7 @@
 import { assertEquals } from "@std/assert";
 import { describe, it } from "node:test";
 import { VirtualClock } from "../../../tests/support/virtual_clock.ts";
+import { decodeCommand } from "../codec.ts";
 import { Log, profile } from "../core/_harness.ts";
 import { formsQuorum, raftController } from "./raft_controller.ts";
 
@@ -9,7 +10,7 @@ const leader = (voters, votersOutgoing = []) => ({
   id: "a.1",
   role: "leader",
   term: 5,
-  config: { voters: [...voters].map((name) => `${name}.1`), votersOutgoing },
+  config: { voters: [...voters].map((name) => `${name}.1`), votersOutgoing, learners: [] },
 });
 
 describe("formsQuorum", () => {
@@ -33,8 +34,8 @@ describe("formsQuorum", () => {
   });
 });
 
-/** The controller on a node that leads three voters in term 5. Its proposals never commit. */
-async function controlling(options = {}) {
+/** The controller on a node that leads three voters in term 5. By default, its proposals never commit. */
+async function controlling(options = {}, nodeChanges = {}) {
   const clock = new VirtualClock(), closing = new AbortController();
   const log = new Log().bootstrap();
   log.join("b~1", {}, "process");
@@ -51,6 +52,7 @@ async function controlling(options = {}) {
     propose: () => new Promise(() => {}),
     verifyLeader: () => Promise.resolve(calls.push("verifyLeader")),
     stepDown: () => (calls.push("stepDown"), change({ role: "follower" })),
+    ...nodeChanges,
   };
   const controller = raftController(node, {
     state: () => log.state,
@@ -116,6 +118,32 @@ describe("raftController", () => {
       seen.push(controller.active);
     }
     assertEquals(seen, [false, false, false, false, true]);
+  });
+
+  it("raises the level only once a member that has left no longer receives the log", async () => {
+    const log = new Log().bootstrap(), protocols = [1, 10];
+    log.join("a~1", { protocols });
+    log.do({ type: "upgrade", level: 9 });
+    const config = {
+      ...leader(["a~1", "crashed~1"]).config,
+      learners: ["left~1.1"],
+      addresses: [["a~1.1", "a~1:1"]],
+    };
+    const changes = [];
+    const { clock } = await controlling(
+      { state: () => log.state },
+      {
+        status: { ...leader([]), id: "a~1.1", config, peers: [] },
+        propose: (bytes) => Promise.resolve({ result: log.do(decodeCommand(bytes)) }),
+        changeMembership: (change) => (changes.push(...change), new Promise(() => {})),
+      },
+    );
+    await clock.advance(300);
+    assertEquals([log.state.level, changes], [9, [{ type: "remove", id: "left~1.1" }]]);
+    // The voter that was evicted stays until a member replaces it, and must not hold the level back.
+    config.learners = [];
+    await clock.advance(300);
+    assertEquals(log.state.level, 10);
   });
 
   it("steps down when its entries reach no majority, unless it was closed", async () => {

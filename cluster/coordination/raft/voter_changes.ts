@@ -44,6 +44,12 @@ export class VoterReconciler {
     });
   }
 
+  /** Whether a member that has left is still a learner, which a coming change removes. */
+  get hasDepartedLearner(): boolean {
+    const { node, state } = this.#options;
+    return node.status.config.learners.some((id) => !memberOf(state(), memberOfRaftId(id)));
+  }
+
   /** Adds a learner. Concurrent admissions share one configuration change. */
   async admit(member: MemberId, addr: string): Promise<boolean> {
     const { node, state } = this.#options;
