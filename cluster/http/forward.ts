@@ -3,11 +3,12 @@
  *
  * @module
  */
-import { dropHopByHop, endToEnd } from "../../transport/server/headers.ts";
+import { splitHostPort } from "../../kit/pure/ip.ts";
+import { endToEndFields } from "../../transport/server/headers.ts";
 import type { ClientTlsOptions } from "../../transport/http2/options.ts";
 import type { ClusterView, Member } from "../coordination/view.ts";
 import type { ForwardOutcome } from "../member/monitoring/counts.ts";
-import { directFetch } from "../member/routing/direct_fetch.ts";
+import { Exchange, type Message } from "../member/routing/direct_fetch.ts";
 import { ReplayableBody } from "./replayable_body.ts";
 import {
   backoffMs,
@@ -98,20 +99,20 @@ async function attempt(
   leader: Member,
   { view, subscribe, tls, timeoutMs }: ForwardOptions,
 ): Promise<Response> {
-  const abort = new AbortController();
-  const { signal } = abort;
-  const onAbort = () => abort.abort(request.signal.reason);
+  const exchange = new Exchange();
+  const onAbort = () => exchange.abort(request.signal.reason);
   request.signal.addEventListener("abort", onAbort);
   let timer: ReturnType<typeof setTimeout> | undefined;
   const unsubscribe = subscribe(() => {
     if (view.members.some(({ name, live }) => live && name === leader.name)) return;
     const graceMs = isSafe(request.method) ? 0 : timeoutMs;
-    timer ??= setTimeout(() => abort.abort(new Error("it is down")), graceMs);
+    timer ??= setTimeout(() => exchange.abort(new Error("it is down")), graceMs);
   });
   try {
-    const init = { body: await body.copy(), signal };
     const to = leader.services.http ?? leader.addr;
-    return await send(request, init, to, to === leader.addr ? tls : undefined);
+    return await exchange.send(
+      messageOf(request, await body.copy(), to, to === leader.addr ? tls : undefined),
+    );
   } finally {
     clearTimeout(timer);
     unsubscribe();
@@ -119,24 +120,22 @@ async function attempt(
   }
 }
 
-async function send(
+function messageOf(
   request: Request,
-  init: RequestInit,
+  body: Message["body"],
   to: string,
   tls: ClientTlsOptions | undefined,
-): Promise<Response> {
+): Message {
   const { host, protocol, pathname, search } = new URL(request.url);
-  const headers = endToEnd(request.headers);
-  headers.set(FORWARDED_HEADER, "1");
+  const headers = Object.fromEntries(endToEndFields([...request.headers]));
+  delete headers.expect; // this member's server has answered it
+  headers[FORWARDED_HEADER] = "1";
   // The caller and its middleware may read the response.
-  headers.set("accept-encoding", "identity");
-  headers.delete("expect"); // this member's server has answered it
-  if (!headers.has("host")) headers.set("host", host);
-  if (!headers.has("x-forwarded-host")) headers.set("x-forwarded-host", host);
-  if (!headers.has("x-forwarded-proto")) headers.set("x-forwarded-proto", protocol.slice(0, -1));
-  const url = `${tls ? "https" : "http"}://${to}${pathname}${search}`;
-  const { method } = request;
-  const response = await directFetch(url, { ...init, method, headers }, tls);
-  dropHopByHop(response.headers);
-  return response;
+  headers["accept-encoding"] = "identity";
+  headers.host ??= host;
+  headers["x-forwarded-host"] ??= host;
+  headers["x-forwarded-proto"] ??= protocol.slice(0, -1);
+  const { host: hostname, port } = splitHostPort(to)!;
+  const target = { hostname, port, path: pathname + search };
+  return { method: request.method, target, headers, body, tls, isRelayed: true };
 }

@@ -163,6 +163,79 @@ describe("cluster.forward()", needs("net", "read", "sys", "env"), () => {
     assertEquals(await (await response).text(), "next a body");
   });
 
+  it("keeps a body of one large chunk for the next leader", async () => {
+    await using world = await three(() => {});
+    await world.first.close();
+    await world.send({ headers: { "x-cluster-forwarded": "1" } }); // loads the code
+    const response = world.send({ method: "POST", body: new Uint8Array(3_000_000) });
+    await world.crash();
+    assertEquals((await (await response).text()).length, "next ".length + 3_000_000);
+  });
+
+  it("gives a length to a body that is ready or absent", async () => {
+    await using world = await three(async (request, response) =>
+      response.end(`${request.headers["content-length"]} ${await text(request)}`)
+    );
+    const seen = async (method: string, body?: string) =>
+      await (await world.send({ method, body })).text();
+    assertEquals(
+      [await seen("POST", "pay"), await seen("POST"), await seen("DELETE"), await seen("GET")],
+      ["3 pay", "0 ", "undefined ", "undefined "],
+    );
+  });
+
+  it("does not wait for the rest of a body, and sends all its chunks", async () => {
+    for (const early of ["", "a", "ab"]) {
+      const arrived = Promise.withResolvers();
+      await using world = await three(async (request, response) => {
+        arrived.resolve();
+        response.end(await text(request));
+      });
+      const body = new ReadableStream({
+        start(sink) {
+          for (const letter of early) sink.enqueue(new TextEncoder().encode(letter));
+          arrived.promise.then(() => {
+            sink.enqueue(new TextEncoder().encode("z"));
+            sink.close();
+          });
+        },
+      });
+      assertEquals(await (await world.send({ method: "POST", body })).text(), `${early}z`);
+    }
+  });
+
+  it("sends nothing for a caller that gives up while the body is read", async () => {
+    const methods: string[] = [];
+    await using world = await three(({ method }, response) => {
+      methods.push(method);
+      response.end();
+    });
+    const abort = new AbortController();
+    const body = new ReadableStream(
+      {
+        pull(sink) {
+          abort.abort(new Error("enough"));
+          sink.enqueue(new Uint8Array(1));
+          sink.close();
+        },
+      },
+      { highWaterMark: 0 },
+    );
+    const init = { method: "POST", body, signal: abort.signal };
+    await assertRejects(() => world.send(init), Error, "enough");
+    await world.send();
+    assertEquals(methods, ["GET"]);
+  });
+
+  it("drops the response's hop-by-hop headers", async () => {
+    await using world = await three((_, response) =>
+      response.writeHead(200, { Connection: "X-Hop", "X-Hop": "no", "X-Own": "yes" }).end("body")
+    );
+    const response = await world.send();
+    assertEquals([...response.headers.keys()], ["date", "x-own"]);
+    await response.text();
+  });
+
   it("forwards at most one hop, and the first member retries", async () => {
     let tries = 0;
     await using world = await three(async (request, response) => {

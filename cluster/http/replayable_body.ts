@@ -1,12 +1,17 @@
+import { nextTurn } from "../../kit/scheduling/next_turn.ts";
+
 /** The size of the replay buffer. */
 const MAX_BYTES = 1024 * 1024;
+
+type Read = Promise<Uint8Array | undefined>;
 
 /** A request body that can be sent again while the part read so far fits the buffer. */
 export class ReplayableBody {
   readonly #request: Request;
-  #whole: ArrayBuffer | undefined;
+  #whole: Uint8Array | undefined;
   #reader: ReadableStreamDefaultReader<Uint8Array> | undefined;
-  #reads: Promise<Uint8Array | undefined>[] = [];
+  /** Dropped by the first read that finds the buffer full. */
+  #reads: Read[] | undefined = [];
   #bytes = 0;
   #copies = 0;
 
@@ -16,7 +21,7 @@ export class ReplayableBody {
 
   /** Whether {@link ReplayableBody.copy} may be called once more. */
   get isReplayable(): boolean {
-    return this.#bytes <= MAX_BYTES;
+    return this.#reads !== undefined;
   }
 
   /** Stops the latest copy from reading. */
@@ -25,16 +30,39 @@ export class ReplayableBody {
   }
 
   /** Returns the body from its start: buffered if small, otherwise streamed. */
-  async copy(): Promise<ArrayBuffer | ReadableStream<Uint8Array> | null> {
+  async copy(): Promise<Uint8Array | ReadableStream<Uint8Array> | null> {
     const request = this.#request;
     if (request.method === "GET" || request.method === "HEAD") return null;
-    if (Number(request.headers.get("content-length") ?? Infinity) <= MAX_BYTES) {
-      return this.#whole ??= await request.arrayBuffer();
+    const length = request.headers.get("content-length");
+    if (Number(length ?? Infinity) <= MAX_BYTES) {
+      return this.#whole ??= new Uint8Array(await request.arrayBuffer());
     }
-    this.#reader ??= request.body?.getReader();
-    if (this.#reader === undefined) return null;
+    if (this.#reader === undefined) {
+      this.#reader = request.body?.getReader();
+      if (this.#reader === undefined) return null;
+      if (length === null) this.#whole = await this.#onlyChunk();
+    }
+    return this.#whole ?? this.#stream();
+  }
+
+  /** The body of a `Request` that a program has made has no length, but usually is one chunk that is ready. */
+  #onlyChunk(): Promise<Uint8Array | undefined> {
+    return new Promise((resolve, reject) => {
+      let isLate = false;
+      nextTurn(() => {
+        isLate = true;
+        resolve(undefined);
+      });
+      this.#read().then(async (first) => {
+        const isSmall = first instanceof Uint8Array && first.length <= MAX_BYTES;
+        resolve(isSmall && !isLate && await this.#read() === undefined ? first : undefined);
+      }).catch(reject);
+    });
+  }
+
+  #stream(): ReadableStream<Uint8Array> {
     const copy = ++this.#copies;
-    const again = this.#reads.slice().values();
+    const again = this.#reads!.slice().values();
     return new ReadableStream(
       {
         pull: async (sink) => {
@@ -48,13 +76,13 @@ export class ReplayableBody {
     );
   }
 
-  #read(): Promise<Uint8Array | undefined> {
+  #read(): Read {
     const read = this.#reader!.read().then(({ value }) => {
       this.#bytes += value?.length ?? 0;
       return value;
     });
-    if (this.isReplayable) this.#reads.push(read);
-    else this.#reads = [];
+    if (this.#bytes > MAX_BYTES) this.#reads = undefined;
+    this.#reads?.push(read);
     return read;
   }
 }

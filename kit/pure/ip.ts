@@ -109,9 +109,10 @@ export function isPort(port: number): boolean {
  * @returns `undefined` when the text is none of these.
  */
 export function splitHostPort(text: string): HostPort | undefined {
-  if (familyOf(text.split("%")[0] ?? "") === 6) return { host: text, port: undefined };
   const parts = /^(?:\[([^\]]+)\]|([^\s:[\]/]+))(?::(\d{1,5}))?$/.exec(text);
-  if (parts === null) return undefined;
+  if (parts === null) {
+    return familyOf(text.split("%")[0] ?? "") === 6 ? { host: text, port: undefined } : undefined;
+  }
   const [, bracketed, plain = "", digits] = parts;
   if (bracketed !== undefined && familyOf(bracketed.split("%")[0] ?? "") !== 6) return undefined;
   const port = digits === undefined ? undefined : Number(digits);

@@ -34,17 +34,17 @@ export function hasHopByHop(headers: Headers): boolean {
 
 /** A copy without the headers that describe a single connection. */
 export function endToEnd(all: Headers): Headers {
-  const headers = new Headers(all);
-  dropHopByHop(headers);
-  return headers;
+  return new Headers(endToEndFields([...all]));
 }
 
-/** Deletes the headers that describe a single connection. */
-export function dropHopByHop(headers: Headers): void {
-  const listed: readonly string[] = headers.get("connection")?.toLowerCase().match(/[\w-]+/g) ?? [];
-  for (const name of [...headers.keys()]) {
-    if (HOP_BY_HOP.includes(name) || listed.includes(name)) headers.delete(name);
+/** {@link endToEnd} for names and values, which cost less than `Headers`. */
+export function endToEndFields(fields: readonly [string, string][]): [string, string][] {
+  let dropped = HOP_BY_HOP;
+  for (const [name, value] of fields) {
+    if (name.toLowerCase() !== "connection" || value === "keep-alive") continue;
+    dropped = dropped.concat(value.toLowerCase().match(/[\w-]+/g) ?? []);
   }
+  return fields.filter(([name]) => !dropped.includes(name.toLowerCase()));
 }
 
 /** Whether a response came from `fetch`, which decompressed its body. */

@@ -3,9 +3,9 @@
  *
  * @module
  */
-import type { Agent, ClientRequest, IncomingMessage } from "node:http";
+import type { Agent, ClientRequest, IncomingMessage, RequestOptions } from "node:http";
 import type { ClientTlsOptions } from "../../../transport/http2/options.ts";
-import { headersOf } from "../../../transport/server/headers.ts";
+import { endToEndFields, headersOf } from "../../../transport/server/headers.ts";
 import { expecting } from "../../../transport/tls/server_identity.ts";
 import { currentCredentials } from "../../../transport/tls/current_credentials.ts";
 
@@ -19,85 +19,135 @@ const READ_AHEAD_BYTES = 64 * 1024;
 /** By scheme and `serverName`, since an agent would reuse a connection that was checked for another IP address. */
 const agents: Record<string, Agent> = {};
 
+/** A request in the form that `node:http` takes with the least work. */
+export interface Message {
+  readonly method: string;
+  /** Parsing a URL for each request would be slower. */
+  readonly target: Pick<RequestOptions, "hostname" | "port" | "path" | "auth">;
+  /** By lower-case name. The framing headers are set in place. */
+  readonly headers: Record<string, string>;
+  readonly body: Uint8Array | ReadableStream<Uint8Array> | null;
+  readonly tls: ClientTlsOptions | undefined;
+  /** Whether the response is for another connection, and so loses its hop-by-hop headers. */
+  readonly isRelayed: boolean;
+}
+
 /**
- * Sends a request exactly as given, once. Unlike `fetch`, it keeps `Host`, adds only framing headers, uses no proxy, follows no redirect,
- * decompresses nothing, has no response timeout, and can present a client certificate.
+ * Sends one request exactly as given, once. Unlike `fetch`, it keeps `Host`, adds only framing headers, uses no proxy, follows no redirect,
+ * decompresses nothing, has no response timeout, and can present a client certificate. The options of Deno's and Bun's `fetch` cannot
+ * match that: both add `accept` and `user-agent`, and repeat some unsafe requests.
  */
+export class Exchange {
+  readonly #response = Promise.withResolvers<Response>();
+  #outgoing: ClientRequest | undefined;
+  #aborted: { readonly reason: unknown } | undefined;
+
+  /** Rejects {@link send}, now or when it is called, or breaks the response's body. It costs less than a signal. */
+  readonly abort = (reason: unknown): void => {
+    this.#aborted ??= { reason };
+    if (this.#outgoing === undefined) return;
+    this.#response.reject(reason);
+    this.#outgoing.destroy();
+  };
+
+  /** @param signal Aborts the exchange until the end of the response's body. */
+  send(message: Message, signal?: AbortSignal | null): Promise<Response> {
+    signal?.throwIfAborted();
+    if (this.#aborted !== undefined) throw this.#aborted.reason;
+    const { body, isRelayed } = message;
+    const { promise, resolve, reject } = this.#response;
+    const outgoing = this.#outgoing = open(message);
+    if (signal) {
+      // The option `signal` of `node:http` would watch each request for all the ways in which a stream ends.
+      const abort = () => this.abort(signal.reason);
+      signal.addEventListener("abort", abort);
+      outgoing.on("close", () => signal.removeEventListener("abort", abort));
+    }
+    outgoing.on("error", reject).on("response", (incoming) => {
+      responseOf(incoming, outgoing.method, isRelayed).then(resolve, this.abort);
+    }).on("upgrade", (_, socket) => {
+      socket.destroy();
+      this.abort(new Error("the server switched protocols without being asked"));
+    });
+    if (body instanceof ReadableStream) upload(body, outgoing).catch(this.abort);
+    else outgoing.end(body);
+    return promise;
+  }
+}
+
+/** An {@link Exchange} with the arguments of `fetch`. */
 export async function directFetch(
   url: string,
   init: RequestInit,
   tls?: ClientTlsOptions,
 ): Promise<Response> {
-  const { method = "GET", signal } = init;
-  const { headers, body } = await framed(init);
-  signal?.throwIfAborted();
-  const scheme = tls ? "https" : "http";
-  const http = globalThis.process.getBuiltinModule(`node:${scheme}` as "node:https");
-  // Without `proxyEnv`, Deno takes proxies from the environment.
-  const pooling = { keepAlive: true, timeout: IDLE_TIMEOUT_MS, proxyEnv: {} };
-  const outgoing = http.request(url, {
-    method,
+  const { urlToHttpOptions } = globalThis.process.getBuiltinModule("node:url");
+  const headers = Object.fromEntries(new Headers(init.headers));
+  return await new Exchange().send({
+    method: init.method ?? "GET",
+    target: urlToHttpOptions(new URL(url)),
     headers,
-    agent: agents[`${scheme} ${tls?.serverName ?? ""}`] ??= new http.Agent(pooling),
-    maxHeaderSize: MAX_HEADER_BYTES,
-    ...(tls && tlsOptionsOf(url, tls)),
-  });
-  // Deno repeats any request that has this flag when its connection closes, even an aborted one.
-  if ("Deno" in globalThis) outgoing.reusedSocket = false;
-  watchSocket(outgoing);
-  return await new Promise((resolve, reject) => {
-    const fail = (error: unknown) => {
-      reject(error);
-      outgoing.destroy();
-    };
-    if (signal) {
-      // The option `signal` of `node:http` would watch each request for all the ways in which a stream ends.
-      const abort = () => fail(signal.reason);
-      signal.addEventListener("abort", abort);
-      outgoing.on("close", () => signal.removeEventListener("abort", abort));
-    }
-    outgoing.on("error", reject).on("response", (incoming) => {
-      responseOf(incoming, outgoing).then(resolve, fail);
-    }).on("upgrade", (_, socket) => {
-      socket.destroy();
-      fail(new Error("the server switched protocols without being asked"));
-    });
-    if (body instanceof ReadableStream) upload(body, outgoing).catch(fail);
-    else outgoing.end(body);
-  });
+    body: await encoded(init.body ?? null, headers),
+    tls,
+    isRelayed: false,
+  }, init.signal);
 }
 
-interface Framed {
-  readonly headers: Readonly<Record<string, string>>;
-  readonly body?: Uint8Array | ReadableStream<Uint8Array>;
+/** Also adds the body's type to the headers. */
+async function encoded(
+  body: BodyInit | null,
+  headers: Message["headers"],
+): Promise<Message["body"]> {
+  if (body === null || body instanceof ReadableStream) return body;
+  const written = new Response(body);
+  void written.bodyUsed; // until then, the class of `@hono/node-server` calls every body text
+  const type = written.headers.get("content-type");
+  if (type) headers["content-type"] ??= type;
+  return new Uint8Array(await written.arrayBuffer());
+}
+
+function open(message: Message): ClientRequest {
+  const { method, target: { hostname, port, path, auth }, tls } = message;
+  const http = globalThis.process.getBuiltinModule(
+    tls ? "node:https" : "node:http" as "node:https",
+  );
+  // Without `proxyEnv`, Deno takes proxies from the environment.
+  const agent = agents[tls ? `https ${tls.serverName ?? ""}` : "http"] ??= new http.Agent({
+    keepAlive: true,
+    timeout: IDLE_TIMEOUT_MS,
+    proxyEnv: {},
+  });
+  const headers = framed(message);
+  const options = {
+    method,
+    hostname,
+    port,
+    path,
+    auth,
+    headers,
+    agent,
+    maxHeaderSize: MAX_HEADER_BYTES,
+  };
+  const outgoing = http.request(tls ? { ...options, ...tlsOptionsOf(hostname!, tls) } : options);
+  if (!outgoing.reusedSocket) watchSocket(outgoing);
+  // Deno repeats any request that has this flag when its connection closes, even an aborted one.
+  if ("Deno" in globalThis) outgoing.reusedSocket = false;
+  return outgoing;
 }
 
 /** Says where the body ends, which `node:http` omits for DELETE and OPTIONS. */
-async function framed({ headers: given = {}, body = null }: RequestInit): Promise<Framed> {
-  const headers = Object.fromEntries(given instanceof Headers ? given : new Headers(given));
-  if (body === null) {
-    if ("content-length" in headers) delete headers["content-length"];
-    return { headers };
-  }
-  if (body instanceof ReadableStream) {
-    if (!("content-length" in headers)) headers["transfer-encoding"] = "chunked";
-    return { headers, body };
-  }
-  const encoded = body instanceof ArrayBuffer ? undefined : new Response(body);
-  void encoded?.bodyUsed; // until then, the class of `@hono/node-server` calls every body text
-  const type = encoded?.headers.get("content-type");
-  if (type) headers["content-type"] ??= type;
-  const bytes = new Uint8Array(await encoded?.arrayBuffer() ?? body as ArrayBuffer);
-  headers["content-length"] = String(bytes.length);
-  return { headers, body: bytes };
+function framed({ headers, body }: Message): Message["headers"] {
+  if (body instanceof Uint8Array) headers["content-length"] = String(body.length);
+  else if (body === null) delete headers["content-length"];
+  else if (!("content-length" in headers)) headers["transfer-encoding"] = "chunked";
+  return headers;
 }
 
-function tlsOptionsOf(url: string, tls: ClientTlsOptions): object {
+function tlsOptionsOf(host: string, tls: ClientTlsOptions): object {
   const { ca, cert, key } = currentCredentials(tls)!;
-  const { hostname } = new URL(url);
   // The default is the `Host` header, which names the site and not the member. SNI allows no IP address.
   const identity = tls.serverName === undefined
-    ? { servername: /^\[|^[\d.]+$/.test(hostname) ? "" : hostname }
+    ? { servername: /:|^[\d.]+$/.test(host) ? "" : host }
     : expecting(tls.serverName);
   return { ca, cert, key, ...identity, rejectUnauthorized: tls.rejectUnauthorized ?? true };
 }
@@ -140,11 +190,16 @@ async function upload(body: ReadableStream<Uint8Array>, outgoing: ClientRequest)
   outgoing.end();
 }
 
-async function responseOf(incoming: IncomingMessage, outgoing: ClientRequest): Promise<Response> {
+async function responseOf(
+  incoming: IncomingMessage,
+  method: string,
+  isRelayed: boolean,
+): Promise<Response> {
   const { statusCode: status = 502, statusMessage: statusText = "", rawHeaders } = incoming;
   incoming.on("error", () => {}); // the body's reader gets it
-  const headers = headersOf(rawHeaders);
-  if (outgoing.method === "HEAD" || [204, 205, 304].includes(status)) {
+  const fields = headersOf(rawHeaders);
+  const headers = isRelayed ? endToEndFields(fields) : fields;
+  if (method === "HEAD" || [204, 205, 304].includes(status)) {
     incoming.resume();
     return new Response(null, { status, statusText, headers });
   }
