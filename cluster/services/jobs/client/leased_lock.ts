@@ -137,12 +137,12 @@ export class LeasedLock {
     this.#environment.logger.warn(lockLostMessage(reason), fields);
   }
 
-  /** Deletes the ticket. It tries until `stopped` aborts, at most for a lease. Never rejects. */
-  async release(stopped: AbortSignal): Promise<void> {
+  /** Aborts the signal, and deletes the ticket. It tries until `stopped` aborts, at most for a lease. Never rejects. */
+  async release(reason: ClusterError, stopped: AbortSignal): Promise<void> {
     this.placed.resolve();
     if (this.isLost) this.lose(leaseExpired());
     this.#cancelCheck?.();
-    this.#abort.abort(new ClusterError("gone", "The work has ended"));
+    this.#abort.abort(reason);
     const { clock } = this.#environment;
     const untilMs = clock.now() + this.#leaseMs;
     for (let failures = 0; !stopped.aborted && clock.now() < untilMs; failures++) {

@@ -31,6 +31,8 @@ export class ClientLocks implements TicketSource<ClientExclusiveOptions> {
   readonly #lastPlaced = new Map<string, Promise<unknown>>();
   readonly #stopping = new AbortController();
   readonly #stopped = new AbortController();
+  /** Shared, as capturing a stack trace is costly. */
+  readonly #ended = new ClusterError("gone", "The work has ended");
   #lastId = 0;
 
   constructor(environment: LockEnvironment) {
@@ -60,7 +62,9 @@ export class ClientLocks implements TicketSource<ClientExclusiveOptions> {
     signal?.addEventListener("abort", abort);
     this.#calls.add(call);
     const end = (): Promise<void> =>
-      lock.release(this.#stopped.signal).then(() => resolve(void this.#calls.delete(call)));
+      lock.release(this.#ended, this.#stopped.signal).then(() =>
+        resolve(void this.#calls.delete(call))
+      );
     // A script that exits next would otherwise keep the lock for its lease.
     const release = () => within(this.#environment.clock, RELEASE_TIMEOUT_MS, end());
     try {

@@ -10,9 +10,18 @@ export function openLocks(
   { environment, leases, order, drains }: ServiceClient<never>,
 ): { readonly locks: LockHandle<ClientExclusiveOptions> } {
   const { lock } = callsOf(LOCK_REQUESTS, leases, order);
+  let turnEnd: Promise<void> | undefined;
   const locks = new ClientLocks({
     ...environment,
-    request: (request, timeoutMs) => lock({ request, timeoutMs }, { timeoutMs }),
+    async request(request, timeoutMs) {
+      // Holders run one after another, so each release would be encrypted and written alone. A renewal must not wait for them.
+      if (request.type !== "renew") {
+        await (turnEnd ??= new Promise((resolve) =>
+          environment.defer(() => resolve(turnEnd = undefined))
+        ));
+      }
+      return await lock({ request, timeoutMs }, { timeoutMs });
+    },
   });
   drains.add(() => locks.stop());
   return { locks: new LockHandle(locks) };
