@@ -4,7 +4,6 @@
  *
  * @module
  */
-import { abortable } from "@std/async";
 import { LeaseTime } from "../../../coordination/core/sessions/lease.ts";
 import { ClusterError, isOutage } from "../../../coordination/errors.ts";
 import { LazyHeld } from "../../../coordination/lazy_held.ts";
@@ -20,7 +19,8 @@ import {
   lockLostMessage,
 } from "../messages.ts";
 import { LazyAbort } from "../../../../kit/lazy_abort.ts";
-import { pause, pauseAtMost } from "../../../../kit/scheduling/clock_waits.ts";
+import { pauseAtMost, Pauses } from "../../../../kit/scheduling/clock_waits.ts";
+import type { Timeouts } from "../../../../kit/scheduling/timeouts.ts";
 import { CALL_TIMEOUT_MS, usableMs } from "../../../coordination/core/timing.ts";
 import { ACTION } from "../lock_handle.ts";
 
@@ -38,26 +38,46 @@ export interface LockEnvironment extends Omit<ServiceEnvironment, "defer"> {
   request(request: LeaseRequest, timeoutMs: number): Promise<LeaseResponse>;
 }
 
+/** The parts that all locks of a client share, as each would cost more than a request. */
+export interface SharedParts {
+  /** The periodic checks of leases. */
+  readonly checks: Timeouts;
+  /** The reason of a released lock's signal. */
+  readonly ended: ClusterError;
+  /** Aborts when the client no longer sends requests. */
+  readonly stopped: AbortSignal;
+}
+
 /** A client's ticket for one lock, renewed while it waits for the lock or holds it. */
 export class LeasedLock {
   /** It resolves once the ticket has its place in the lock's queue, or needs none. */
   readonly placed: PromiseWithResolvers<void> = Promise.withResolvers();
   readonly #environment: LockEnvironment;
+  readonly #shared: SharedParts;
   readonly #ticket: LeasedTicket;
   readonly #leaseMs: number;
   /** Leaves time to try other members within a lease. */
   readonly #timeoutMs: number;
   readonly #time = new LeaseTime();
   readonly #abort: LazyAbort;
+  readonly #backoffs = new Pauses();
+  #cancelled: { readonly reason: unknown } | undefined;
+  /** Rejects the current wait of `acquire`. */
+  #interrupt: ((reason: unknown) => void) | undefined;
   /** Set once it is held. */
   #token: number | undefined;
   /** When the last request that confirmed the lock was sent. */
   #renewedMs = -Infinity;
   #isRenewing = false;
-  /** A request for the ticket that has had no response. */
   #cancelCheck: (() => void) | undefined;
 
-  constructor(environment: LockEnvironment, ticket: LeasedTicket, leaseMs: number) {
+  constructor(
+    environment: LockEnvironment,
+    shared: SharedParts,
+    ticket: LeasedTicket,
+    leaseMs: number,
+  ) {
+    this.#shared = shared;
     this.#environment = environment;
     this.#ticket = ticket;
     this.#leaseMs = leaseMs;
@@ -74,7 +94,6 @@ export class LeasedLock {
    */
   async acquire(
     ifAvailable: boolean,
-    signal: AbortSignal,
     earlier: Promise<unknown> | undefined,
   ): Promise<Held | undefined> {
     const { clock, pacer } = this.#environment;
@@ -83,19 +102,18 @@ export class LeasedLock {
     const request = { type: "acquire", ...this.#ticket, leaseMs, ifAvailable } as const;
     let untilMs = clock.now() + CALL_TIMEOUT_MS, failures = 0;
     let pollMs = earlier ? 0 : FIRST_POLL_MS;
-    if (earlier) await abortable(earlier, signal);
+    if (earlier) await this.#unlessCancelled(earlier);
     if (clock.now() >= untilMs) throw notAcknowledged(name, undefined);
     for (;;) {
-      signal.throwIfAborted();
+      this.#throwIfCancelled();
       const sentMs = this.#now();
       const sent = this.#environment.request(
         { ...request, waitMs: pollMs },
         waitMs + this.#timeoutMs,
       );
-      sent.catch(() => {}); // after an abort
       let response: LeaseResponse | undefined, cause: unknown;
       try {
-        response = await abortable(sent, signal);
+        response = await this.#unlessCancelled(sent);
         failures = 0;
         // A request for another ticket has overtaken it. The next one has a higher number.
         if (response === "late") response = undefined;
@@ -104,23 +122,35 @@ export class LeasedLock {
           this.placed.resolve();
         }
       } catch (error) {
-        signal.throwIfAborted();
+        this.#throwIfCancelled();
         if (!(untilMs === Infinity ? isTransient(error) : isOutage(error))) throw error;
         cause = error;
-        await pause(clock, backoffMs(failures++), signal);
+        await this.#backoffs.pause(clock, backoffMs(failures++));
+        this.#throwIfCancelled();
       }
       if (response === "taken") return undefined;
       if (response === "full") throw fullError(ACTION, name);
       if (response === "overloaded") throw tooManyTickets(name);
       if (typeof response === "number") {
-        await pacer.start(signal);
-        signal.throwIfAborted();
+        await this.#unlessCancelled(pacer.start());
+        this.#throwIfCancelled();
         // The lease must leave time for a renewal. Otherwise the next request confirms the lock.
         if (this.#now() - sentMs < leaseMs / 2) return this.#hold(response, sentMs);
       }
       if (response !== undefined && !ifAvailable) untilMs = Infinity;
       if (clock.now() >= untilMs) throw notAcknowledged(name, cause);
     }
+  }
+
+  /** Rejects {@link acquire}. A signal for each call would be costly. */
+  cancel(reason: unknown): void {
+    this.#cancelled ??= { reason };
+    this.#interrupt?.(reason);
+    this.#backoffs.end();
+  }
+
+  get isCancelled(): boolean {
+    return this.#cancelled !== undefined;
   }
 
   /** Whether its lease has ended. The signal shows an expiry only after a timer, which a blocked thread delays. */
@@ -137,12 +167,13 @@ export class LeasedLock {
     this.#environment.logger.warn(lockLostMessage(reason), fields);
   }
 
-  /** Aborts the signal, and deletes the ticket. It tries until `stopped` aborts, at most for a lease. Never rejects. */
-  async release(reason: ClusterError, stopped: AbortSignal): Promise<void> {
+  /** Deletes the ticket. It tries until the client stops, at most for a lease. Never rejects. */
+  async release(): Promise<void> {
+    const { ended, stopped } = this.#shared;
     this.placed.resolve();
     if (this.isLost) this.lose(leaseExpired());
     this.#cancelCheck?.();
-    this.#abort.abort(reason);
+    this.#abort.abort(ended);
     const { clock } = this.#environment;
     const untilMs = clock.now() + this.#leaseMs;
     for (let failures = 0; !stopped.aborted && clock.now() < untilMs; failures++) {
@@ -156,6 +187,17 @@ export class LeasedLock {
     }
   }
 
+  #unlessCancelled<T>(promise: Promise<T>): Promise<T> {
+    return new Promise((resolve, reject) => {
+      promise.then(resolve, this.#interrupt = reject);
+      this.#throwIfCancelled();
+    });
+  }
+
+  #throwIfCancelled(): void {
+    if (this.#cancelled !== undefined) throw this.#cancelled.reason;
+  }
+
   #hold(token: number, sentMs: number): Held {
     this.#token = token;
     this.#renewedMs = sentMs;
@@ -166,8 +208,10 @@ export class LeasedLock {
   #check(): void {
     const remainingMs = this.#remainingMs();
     if (remainingMs <= 0) return this.lose(leaseExpired());
-    const waitMs = Math.min(remainingMs, CHECK_INTERVAL_MS);
-    this.#cancelCheck = this.#environment.clock.setTimer(waitMs, () => this.#check());
+    const check = () => this.#check();
+    this.#cancelCheck = remainingMs < CHECK_INTERVAL_MS
+      ? this.#environment.clock.setTimer(remainingMs, check)
+      : this.#shared.checks.add(CHECK_INTERVAL_MS, check);
     const isDue = this.#now() - this.#renewedMs >= this.#leaseMs / RENEWALS_PER_LEASE;
     if (isDue && !this.#isRenewing) void this.#renew();
   }

@@ -4,9 +4,10 @@ import { ClusterError } from "../../../coordination/errors.ts";
 import { MAX_LEASE_MS, MIN_LEASE_MS } from "../core/ticket_leases.ts";
 import { assertOptions, assertRange } from "../../../../kit/pure/arguments.ts";
 import { within } from "../../../../kit/scheduling/clock_waits.ts";
+import { Timeouts } from "../../../../kit/scheduling/timeouts.ts";
 import { StoppedError } from "../../../../kit/stopped_error.ts";
 import { ACTION, type GrantedTicket, type TicketSource } from "../lock_handle.ts";
-import { LeasedLock, type LockEnvironment } from "./leased_lock.ts";
+import { LeasedLock, type LockEnvironment, type SharedParts } from "./leased_lock.ts";
 import type { ClientExclusiveOptions } from "./types.ts";
 
 const DEFAULT_LEASE_MS = 30_000;
@@ -18,7 +19,6 @@ const RELEASE_TIMEOUT_MS = 2_000;
 
 interface Call {
   readonly lock: LeasedLock;
-  readonly waiting: AbortController;
   readonly released: Promise<void>;
   heedsClosing: boolean;
 }
@@ -31,14 +31,20 @@ export class ClientLocks implements TicketSource<ClientExclusiveOptions> {
   readonly #lastPlaced = new Map<string, Promise<unknown>>();
   readonly #stopping = new AbortController();
   readonly #stopped = new AbortController();
-  /** Shared, as capturing a stack trace is costly. */
-  readonly #ended = new ClusterError("gone", "The work has ended");
+  readonly #shared: SharedParts;
+  readonly #releaseTimeouts: Timeouts;
   #lastId = 0;
 
   constructor(environment: LockEnvironment) {
     this.#environment = environment;
     this.#session = MIN_CLIENT_SESSION + Math.floor(environment.random() * MIN_CLIENT_SESSION);
     setMaxListeners(0, this.#stopped.signal);
+    this.#releaseTimeouts = new Timeouts(environment.clock);
+    this.#shared = {
+      checks: new Timeouts(environment.clock),
+      ended: new ClusterError("gone", "The work has ended"),
+      stopped: this.#stopped.signal,
+    };
   }
 
   get closing(): AbortSignal {
@@ -54,28 +60,28 @@ export class ClientLocks implements TicketSource<ClientExclusiveOptions> {
     const { signal, ifAvailable = false, leaseMs = DEFAULT_LEASE_MS } = options;
     this.#assertOpen();
     const ticket = { name, session: this.#session, id: ++this.#lastId };
-    const lock = new LeasedLock(this.#environment, ticket, leaseMs);
+    const lock = new LeasedLock(this.#environment, this.#shared, ticket, leaseMs);
     const { promise: released, resolve } = Promise.withResolvers<void>();
-    const waiting = new AbortController();
-    const call = { lock, waiting, released, heedsClosing: false };
-    const abort = (): void => waiting.abort(signal!.reason);
+    const call = { lock, released, heedsClosing: false };
+    const abort = (): void => lock.cancel(signal!.reason);
     signal?.addEventListener("abort", abort);
     this.#calls.add(call);
     const end = (): Promise<void> =>
-      lock.release(this.#ended, this.#stopped.signal).then(() =>
-        resolve(void this.#calls.delete(call))
-      );
+      lock.release().then(() => resolve(void this.#calls.delete(call)));
     // A script that exits next would otherwise keep the lock for its lease.
-    const release = () => within(this.#environment.clock, RELEASE_TIMEOUT_MS, end());
+    const release = () => new Promise<void>((resume) => {
+      const cancel = this.#releaseTimeouts.add(RELEASE_TIMEOUT_MS, resume);
+      void end().then(() => resume(cancel()));
+    });
     try {
-      const held = await lock.acquire(ifAvailable, waiting.signal, this.#enqueue(name, lock));
+      const held = await lock.acquire(ifAvailable, this.#enqueue(name, lock));
       if (held === undefined) return void await release();
       return {
         held,
         release,
         heedClosing: () => void (call.heedsClosing = true),
         isLost: () => lock.isLost,
-        isCancelled: () => waiting.signal.aborted,
+        isCancelled: () => lock.isCancelled,
       };
     } catch (error) {
       void end();
@@ -88,10 +94,10 @@ export class ClientLocks implements TicketSource<ClientExclusiveOptions> {
   /** Ends all calls. A lock is released only if its work ends soon. `undefined`: there is nothing to wait for. */
   stop(): Promise<void> | undefined {
     this.#stopping.abort(new StoppedError("continue"));
-    if (this.#calls.size === 0) return void this.#stopped.abort();
+    if (this.#calls.size === 0) return void this.#close();
     const { clock } = this.#environment;
-    const ended = [...this.#calls].map(async ({ lock, waiting, released, heedsClosing }) => {
-      waiting.abort(new StoppedError(ACTION));
+    const ended = [...this.#calls].map(async ({ lock, released, heedsClosing }) => {
+      lock.cancel(new StoppedError(ACTION));
       // A holder that knows only `signal` would not use the time.
       if (heedsClosing && await within(clock, RELEASE_TIMEOUT_MS, released.then(() => true))) {
         return;
@@ -99,7 +105,13 @@ export class ClientLocks implements TicketSource<ClientExclusiveOptions> {
       lock.lose(new StoppedError("continue"));
       await within(clock, RELEASE_TIMEOUT_MS, released);
     });
-    return Promise.all(ended).then(() => this.#stopped.abort());
+    return Promise.all(ended).then(() => this.#close());
+  }
+
+  #close(): void {
+    this.#stopped.abort();
+    this.#shared.checks.close();
+    this.#releaseTimeouts.close();
   }
 
   /** Retries could reorder concurrent requests, so the calls for one lock ask for their places in turn. */
