@@ -6,7 +6,7 @@ import type { Cluster } from "../../../mod.ts";
 import { jobServiceOf } from "../engine/job_service.ts";
 import type { JobsRequest } from "../messages.ts";
 import { elapse, Members, SLOW } from "./_harness.ts";
-import { exclusive, memberOnly } from "../../../../tests/support/callers.ts";
+import { clients, exclusive, memberOnly } from "../../../../tests/support/callers.ts";
 
 const tryLock = (cluster: Cluster) =>
   exclusive(cluster, "x", () => elapse(cluster, 200).then(() => "ran"), { ifAvailable: true });
@@ -86,7 +86,7 @@ describe("exclusive() with ifAvailable", () => {
 });
 
 describe("the requests for an uncontended lock", () => {
-  it("number one, and one more for the last release", SLOW, async () => {
+  it("number one, and one more for the last release; a client's number two", SLOW, async () => {
     const members = new Members();
     for (const name of "abc") await members.join(name, 1);
     await members.world.advance(10_000);
@@ -100,6 +100,7 @@ describe("the requests for an uncontended lock", () => {
     }
     for (const name of "xxy") await members.finish(exclusive(caller, name, () => {}));
     await members.world.advance(1_000);
-    assertEquals(requests, Array(4).fill("inline"));
+    const stored = Array(3).fill(["acquire", "release"]).flat();
+    assertEquals(requests, clients.of ? stored : Array(4).fill("inline"));
   });
 });
