@@ -64,9 +64,11 @@ describe("a value above 1 MiB", () => {
       store.add("k", PAGE),
       store.entry("k"),
     ];
-    assertEquals(stringify.mock.calls.filter((call) => call.result.length > MIB).length, 1);
-    stringify.mock.restore();
+    const encoded = () => stringify.mock.calls.filter((call) => call.result?.length > MIB).length;
+    assert(encoded() <= 1, "only the first has had its turn");
     const [, first, , , , isAdded, last] = await Promise.all(calls);
+    assertEquals(encoded(), 5);
+    stringify.mock.restore();
     assert(first === `${PAGE}1` && last.value === `"${PAGE}` && await store.get("other") === PAGE);
     assertEquals([isAdded, last.expiresAt instanceof Date], [false, true]);
   });
