@@ -16,7 +16,7 @@ import {
   SENDING,
   UnsendableError,
 } from "./method.ts";
-import { Outbox } from "./outbox.ts";
+import { Outbox, SLICE_BYTES } from "./outbox.ts";
 
 // A message is its kind, its call id (0: no response is wanted), its method and its payload.
 const REQUEST = 0, RESPONSE = 1, FAILED = 2, NOT_SERVED = 3;
@@ -24,6 +24,13 @@ const REQUEST = 0, RESPONSE = 1, FAILED = 2, NOT_SERVED = 3;
  * Timeouts count ticks, so calls read no clock and a local process pause does not time out peers.
  */
 const TICKS_PER_TIMEOUT = 4;
+/**
+ * The timeout while large messages advance. On a slow link, one that timed out would be sent again
+ * from its start, and never arrive.
+ */
+const TICKS_PER_LARGE_TIMEOUT = 12 * TICKS_PER_TIMEOUT;
+/** It applies for this long after their last progress, since the buffers of sockets hide several slices. */
+const LARGE_GRACE_TICKS = 3 * TICKS_PER_TIMEOUT;
 const IDLE_MS = 60_000;
 
 /** Sends the response to one request. */
@@ -79,6 +86,8 @@ export class Connection {
   readonly #tickIds: number[] = [];
   #lastId = 0;
   #quietTicks = 0;
+  #graceTicks = 0;
+  #slicesAtLastTick = 0;
   #isFlushDue = false;
   #isHalted = false;
   #cancelTick: () => void = () => {};
@@ -238,6 +247,7 @@ export class Connection {
       else this.#options.onError(error, this.#peer);
       return this.close(error);
     }
+    if (this.#reader.incompleteBytes > SLICE_BYTES) this.#graceTicks = LARGE_GRACE_TICKS;
     const assertion = unclaimedAssertionSince(before);
     if (assertion !== undefined) this.#fail(assertion);
   };
@@ -276,8 +286,13 @@ export class Connection {
     const tickMs = timeoutMs / TICKS_PER_TIMEOUT;
     this.#cancelTick = clock.setTimer(tickMs, () => this.#tick());
     this.#quietTicks++;
-    if (this.#tickIds.push(this.#lastId) < TICKS_PER_TIMEOUT) return;
-    const overdueId = this.#tickIds.shift()!;
+    const { writtenSlices } = this.#outbox;
+    if (writtenSlices > this.#slicesAtLastTick) this.#graceTicks = LARGE_GRACE_TICKS;
+    this.#slicesAtLastTick = writtenSlices;
+    const timeoutTicks = --this.#graceTicks > 0 ? TICKS_PER_LARGE_TIMEOUT : TICKS_PER_TIMEOUT;
+    const overdueTicks = this.#tickIds.push(this.#lastId) - timeoutTicks + 1;
+    if (overdueTicks <= 0) return;
+    const overdueId = this.#tickIds.splice(0, overdueTicks).at(-1)!;
     while (this.#pending.size > 0) {
       const id = this.#oldestId;
       if (id > overdueId) return;

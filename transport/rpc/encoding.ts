@@ -177,6 +177,8 @@ const EMPTY_VIEW = new DataView(new ArrayBuffer(0));
 /** Reassembles and reads the messages of one stream. Bad input throws a `RangeError`. */
 export class Reader {
   symbols: string[] = [];
+  /** The size of the message that has arrived only in part, or 0 if none is known. */
+  incompleteBytes: number = 0;
   #chunks: Uint8Array[] = [];
   #missingBytes = 4;
   #memory: Buffer = EMPTY;
@@ -202,6 +204,7 @@ export class Reader {
       }
       if (start < memory.length) this.#chunks.push(memory.subarray(start));
       this.#missingBytes = this.#end - memory.length;
+      this.incompleteBytes = length;
       this.#memory = EMPTY;
       this.#view = EMPTY_VIEW;
       return;

@@ -164,6 +164,20 @@ describe("MemberRpc", () => {
     assertEquals([await a.call(ECHO, 1), a.dialled.length, a.errors], [1, 1, []]);
   });
 
+  it("times out a call beside large messages only later, but also if they never end", async () => {
+    const { time, a, b } = pair();
+    const request = { write: (writer, bytes) => writer.bytes(bytes), read: () => null };
+    b.rpc.serve({ ...OTHER, request }, () => {});
+    const hang = async (sends) => {
+      const startMs = time.nowMs;
+      const send = () => a.rpc.notify("b:1", { ...OTHER, request }, new Uint8Array(2 ** 20));
+      for (let i = 0; i < sends; i++) time.at(startMs + i * TIMEOUT_MS, send);
+      await assertRejects(() => a.call(HANG), NoResponseError);
+      return Math.round((time.nowMs - startMs) / TIMEOUT_MS);
+    };
+    assertEquals([await hang(1), await hang(0), await hang(20)], [3, 1, 12]);
+  });
+
   it("replaces a stream on which nothing arrives for a timeout", async () => {
     const { a } = pair();
     await assertRejects(() => a.call(HANG), NoResponseError);

@@ -11,6 +11,8 @@ const MAX_UNWRITTEN_BYTES = 512 * 1024 * 1024;
 
 /** Writes to a stream. Bytes that arrive during one write leave together in the next. */
 export class Outbox {
+  /** The number of writes of {@link SLICE_BYTES} that the stream has taken. */
+  writtenSlices: number = 0;
   readonly #conn: Promise<Conn>;
   readonly #failed: (error: unknown) => void;
   readonly #frames = new Queue<Uint8Array>();
@@ -100,6 +102,7 @@ export class Outbox {
     if (this.#unwrittenBytes > MAX_UNWRITTEN_BYTES) return;
     this.#unwrittenBytes -= bytes;
     this.#writtenBytes += bytes;
+    if (bytes >= SLICE_BYTES) this.writtenSlices++;
     const waiters = this.#waiters;
     while (waiters.size > 0 && waiters.at(0)!.untilBytes <= this.#writtenBytes) {
       afterSent(this.#connected, waiters.shift().callback);
