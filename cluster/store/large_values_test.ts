@@ -1,8 +1,10 @@
 // @ts-nocheck: test code
 import { assert, assertEquals } from "@std/assert";
 import { describe, it } from "node:test";
+import { pause } from "../../kit/scheduling/clock_waits.ts";
+import { SimConn } from "../coordination/memory/conn.ts";
 import { lists, sets } from "../services/collections/mod.ts";
-import { assertRefused, clusterOf, MIB, range } from "./_harness.ts";
+import { assertRefused, clusterOf, MIB, range, usageOf } from "./_harness.ts";
 import { operation } from "./core/operation.ts";
 import { hasMemoryForLargeValues } from "./large_values.ts";
 import { processMemory } from "./memory/default_budget.ts";
@@ -16,6 +18,54 @@ function smallContainer() {
   memory.containerLimitBytes = 511 * MIB;
   return { [Symbol.dispose]: () => memory.containerLimitBytes = containerLimitBytes };
 }
+
+/** Lets each stream carry this much in a second of virtual time. */
+function slowLinks(bytesPerSecond) {
+  const { write } = SimConn.prototype, pieceBytes = 128 * 1024;
+  SimConn.prototype.write = async function (bytes) {
+    for (let at = 0; at < bytes.length; at += pieceBytes) {
+      const piece = bytes.subarray(at, at + pieceBytes);
+      const ms = 1_000 * piece.length / bytesPerSecond;
+      if (piece.length === pieceBytes) await pause(this.place.process.clock, ms);
+      await write.call(this, piece);
+    }
+  };
+  return { [Symbol.dispose]: () => SimConn.prototype.write = write };
+}
+
+describe("a value that takes a slow link longer than a request's timeout", () => {
+  const VALUE = "x".repeat(4 * MIB);
+
+  it("is replicated, and its partition takes further writes", async () => {
+    const { world, members } = await clusterOf("abc", { partitions: 1 });
+    const leader = members.find((one) => one.isLeader(""));
+    using _ = slowLinks(MIB / 2);
+    await leader.store("s").set("k", VALUE);
+    await leader.store("s").set("small", 1);
+    await world.advance(30_000);
+    assertEquals(leader.health.reasons, []);
+  });
+
+  it("is read from its leader", async () => {
+    const { members } = await clusterOf("ab", { partitions: 1 });
+    const store = members.find((one) => !one.isLeader("")).store("s");
+    await store.set("k", VALUE);
+    using _ = slowLinks(MIB / 2);
+    assert(await store.get("k", { from: "leader" }) === VALUE);
+  });
+
+  it("reaches a new member, although the transfers wait for each other", async () => {
+    const { world, members: [a], join } = await clusterOf("a", { partitions: 3 });
+    for (const partition of range(3)) {
+      const key = range(100).map(String).find((key) => a.partition(key) === partition);
+      await a.store("s").set(key, VALUE);
+    }
+    using _ = slowLinks(MIB / 3);
+    const b = await join("b");
+    await world.advance(50_000);
+    assertEquals([b.health.reasons, usageOf(b).entryBytes], [[], usageOf(a).entryBytes]);
+  });
+});
 
 describe("a value above 1 MiB", () => {
   it("needs 512 MiB of memory, and half of that as heap", () => {

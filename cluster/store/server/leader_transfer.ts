@@ -7,8 +7,13 @@ import {
   type SnapshotChunk,
   type SnapshotStart,
 } from "../core/replication/messages.ts";
+import { MAX_VALUE_LENGTH } from "../values.ts";
 import type { LeaderHost, PartitionLeader } from "./partition_leader.ts";
 import { transferSnapshot } from "./snapshot_transfer.ts";
+import type { TransferLink } from "./transfer_links.ts";
+
+/** Well below the time after which the leader restarts a transfer without progress. */
+const EXTENSION_INTERVAL_MS = 2_000;
 
 /** The way to the replica that receives a snapshot. */
 export interface Route {
@@ -58,18 +63,28 @@ export async function runTransfer(
     return isBusy && !transferShare.isHolding &&
       inSync.length - down.length >= Math.max(minInSync, minReplicas);
   };
+  let cancelExtension: (() => void) | undefined;
+  // A large chunk delays all transfers on its link, and a restart would send it again. Its request has a timeout.
+  const extendBehindLargeChunks = (link: TransferLink): void => {
+    cancelExtension = clock.setTimer(EXTENSION_INTERVAL_MS, () => {
+      extendBehindLargeChunks(link);
+      if (link.window.inFlightBytes <= MAX_VALUE_LENGTH) return;
+      leader.step({ type: "transferred", start, outcome: "chunk" });
+    });
+  };
   transfers.add(transfer);
   try {
     if (addr === undefined) throw new Error("the assignment has changed");
-    await transferLinks.use(
-      addr,
-      (link) =>
-        transferSnapshot(leader.replica, start, { clock, link, writeDelay, mayThrottle, send }),
-    );
+    await transferLinks.use(addr, (link) => {
+      extendBehindLargeChunks(link);
+      const options = { clock, link, writeDelay, mayThrottle, send };
+      return transferSnapshot(leader.replica, start, options);
+    });
   } catch (error) {
     leader.step({ type: "transferred", start, outcome: "failed" });
     logger.debug("a snapshot transfer failed and will be retried", { partition, to, error });
   } finally {
+    cancelExtension?.();
     transfers.delete(transfer);
   }
 }
