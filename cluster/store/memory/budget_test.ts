@@ -73,6 +73,23 @@ describe("the memory budget", () => {
     assertMatch(`${b.health.status} ${b.health.reasons}`, /^degraded data takes [89]\d %/);
   });
 
+  for (const [names, limit] of [["a", "maxBytes"], ["a", "maxDataBytes"], ["abc", "maxBytes"]]) {
+    it(`evicts a value alone that exceeds its leader's share of ${limit}, on ${names}`, async () => {
+      const [member, policy] = limit === "maxBytes"
+        ? [{}, { maxBytes: 2 * MIB }]
+        : [{ maxDataBytes: 2 * MIB }, {}];
+      const { world, members: [a] } = await clusterOf(names, member);
+      const cache = a.store("cache", { evict: "lru", ...policy });
+      for (const i of range(80)) await cache.set(`${i}`, PAGE);
+      for (const key of ["large", "next"]) {
+        await cache.set(key, "x".repeat((names === "a" ? 3 : 1.5) * MIB));
+        await world.advance(2_000);
+        const keys = (await Array.fromAsync(cache.list())).map(([key]) => Number(key));
+        assertEquals(keys.sort((a, b) => a - b), range(80));
+      }
+    });
+  }
+
   it("limits caches further by default, on Deno in a small container", async () => {
     const limits = [128, 256, 448].map((mib) => defaultMaxCacheBytes(mib * MIB, true) / MIB);
     assertEquals([limits, defaultMaxCacheBytes(256 * MIB, false)], [[8, 16, 112], Infinity]);

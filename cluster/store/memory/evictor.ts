@@ -7,7 +7,7 @@
  */
 import type { MemberRecord } from "../../coordination/core/state.ts";
 import type { MemberContext } from "../../coordination/member_context.ts";
-import { chooseVictims, fairBytesPerPartition } from "../core/memory/lru.ts";
+import { chooseVictims, fairBytesPerPartition, oversizedVictims } from "../core/memory/lru.ts";
 import type { Replica } from "../core/replica/replica.ts";
 import { THRESHOLDS } from "../core/memory/thresholds.ts";
 import type { Assignments } from "../server/assignments.ts";
@@ -133,7 +133,10 @@ export class Evictor {
       }
     }
     if (excessBytes <= 0) return;
-    const victims = chooseVictims([...owners.keys()], excessBytes, context.random());
+    const tables = [...owners.keys()], oversized = oversizedVictims(tables, targetBytes);
+    const victims = oversized.length > 0
+      ? oversized
+      : chooseVictims(tables, excessBytes, context.random());
     for (const [leader, own] of Map.groupBy(victims, ({ table }) => owners.get(table)!)) {
       // Its victims are skipped, not replaced by newer entries of other partitions.
       if (this.#evictingBytes.has(leader)) continue;

@@ -35,6 +35,8 @@ export class Table {
   readonly #hash: KeyHash;
   readonly #slots = new Slots(MIN_CAPACITY);
   readonly #buckets = new Buckets(this.#slots);
+  /** No entry is larger. */
+  #maxEntryBytes = 0;
 
   constructor(prefix: string, hash: KeyHash) {
     this.prefix = prefix;
@@ -150,6 +152,20 @@ export class Table {
     return { slots, cursor: next };
   }
 
+  /** Up to `limit` slots of entries larger than `bytes`. It scans only if the table has had one since its last scan. */
+  slotsAbove(bytes: number, limit: number): number[] {
+    const slots: number[] = [];
+    if (this.#maxEntryBytes <= bytes) return slots;
+    let maxBytes = 0;
+    for (let slot = 0; slot < this.size; slot++) {
+      if (slots.length >= limit) return slots;
+      maxBytes = Math.max(maxBytes, this.bytesAt(slot));
+      if (this.bytesAt(slot) > bytes) slots.push(slot);
+    }
+    this.#maxEntryBytes = maxBytes;
+    return slots;
+  }
+
   #find(key: string, hash: number): number {
     const slots = this.#slots;
     let slot = this.#buckets.head(hash);
@@ -189,7 +205,9 @@ export class Table {
     this.#slots.setFloat(slot, ADDRESS, address);
     this.#slots.setInt(slot, KEY_BYTES, isWide ? -keyBytes : keyBytes);
     this.#slots.setInt(slot, VALUE_BYTES, valueBytes);
-    this.bytes += this.bytesAt(slot);
+    const bytes = this.bytesAt(slot);
+    this.bytes += bytes;
+    if (bytes > this.#maxEntryBytes) this.#maxEntryBytes = bytes;
   }
 
   #free(slot: number): void {

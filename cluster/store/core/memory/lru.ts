@@ -16,6 +16,17 @@ export interface Victim {
   readonly lastUse: number;
 }
 
+/** The entries that exceed a target by themselves. They go first, or each would displace all older ones and then go too. */
+export function oversizedVictims(tables: readonly Table[], targetBytes: number): Victim[] {
+  const victims: Victim[] = [];
+  for (const table of tables) {
+    for (const slot of table.slotsAbove(targetBytes, MAX_VICTIMS - victims.length)) {
+      victims.push({ table, slot, lastUse: table.lastUseAt(slot) });
+    }
+  }
+  return victims;
+}
+
 /** Chooses the oldest of a sample of entries, up to `bytes`. `random` is from 0 to below 1. */
 export function chooseVictims(tables: readonly Table[], bytes: number, random: number): Victim[] {
   const size = tables.reduce((sum, table) => sum + table.size, 0);
