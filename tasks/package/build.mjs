@@ -116,6 +116,12 @@ async function ignored(kept, folder = "") {
 
 await rm(`${root}dist`, { recursive: true, force: true });
 const chunks = await modules(await chunkGroups());
+const unparsed = chunks.find(({ code }) => /^\s*(for \()?(await )?using \w+ (=|of) /m.test(code));
+if (unparsed !== undefined) {
+  throw new Error(
+    `Cannot build as Next.js's webpack does not parse 'using': ${unparsed.fileName} has it`,
+  );
+}
 for (const [path, code] of reduceImports(chunks)) await write(`dist/${path}`, ascii(code));
 const packages = bundledPackages(chunks.flatMap(({ moduleIds }) => moduleIds), root);
 const names = [...packages.keys()].sort().join();

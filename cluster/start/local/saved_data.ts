@@ -27,7 +27,7 @@ import {
   statSync,
   writeFileSync,
 } from "node:fs";
-import { open, rename, rm, writeFile } from "node:fs/promises";
+import { type FileHandle, open, rename, rm, writeFile } from "node:fs/promises";
 import { homedir } from "node:os";
 import { isAbsolute, join } from "node:path";
 import { systemClock } from "../../../kit/clock.ts";
@@ -284,8 +284,9 @@ export class SavedData implements BackupFile {
     signal: AbortSignal | undefined,
   ): Promise<void> {
     const backup = this.#path("backup");
+    let opened: FileHandle | undefined;
     try {
-      await using file = await open(path);
+      const file = opened = await open(path);
       const ageS = Math.max(0, Math.round((Date.now() - (await file.stat()).mtimeMs) / 1_000));
       logger.warn(
         `loading the data that the last stop saved ${ageS} s ago in ${backup}; CK_DIR=false starts empty`,
@@ -294,7 +295,9 @@ export class SavedData implements BackupFile {
         const { buffer, bytesRead } = await file.read(new Uint8Array(CHUNK_BYTES), 0, CHUNK_BYTES);
         return bytesRead === 0 ? undefined : buffer.subarray(0, bytesRead);
       }, { signal });
+      await file.close();
     } catch (cause) {
+      await opened?.close().catch(() => {}); // the load's error is the one to report
       const reason = cause instanceof ClusterError ? cause.reason : undefined;
       // No copy has served yet, so that is the data of a load which ended just before its copy did.
       if (!isResumed || reason !== "notEmpty") {
