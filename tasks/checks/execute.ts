@@ -73,7 +73,7 @@ export async function execute(job: Job, options: ExecuteOptions): Promise<JobRes
   const startMs = performance.now();
   const program = new Program(["bash", "tasks/checks/supervise.sh", logFile, ...command], {
     cwd: rootFolder,
-    env: { ...TEST_ENV, TMPDIR: temporary, DENO_NO_UPDATE_CHECK: "1" },
+    env: { ...TEST_ENV, TMPDIR: temporary, XDG_STATE_HOME: temporary, DENO_NO_UPDATE_CHECK: "1" },
   });
   const stop = (): void => program.signal("SIGTERM");
   const timer = setTimeout(stop, timeoutMs);

@@ -96,7 +96,11 @@ async function counter(code: string): Promise<void> {
   project.write("app.mts", code);
   await run(DENO, "check", "app.mts");
   const cli = [...RUN, published("README.md").match(/deno run -A (\S+) up/)![1]!];
-  const up = project.start([...cli, "up", "app.mts", "--port=0", "--json"], env);
+  const up = project.start([...cli, "up", "app.mts", "--port=0", "--json"], {
+    ...env,
+    // A clean stop keeps the counter.
+    XDG_STATE_HOME: Deno.makeTempDirSync({ dir: tempDir }),
+  });
   await until(() => /^{.*\n/m.test(up.output));
   const [a, , c] = JSON.parse(up.output.match(/^{.*/m)![0]).members;
   assertMatch(await run(...cli, "status", "--wait"), /is healthy/);

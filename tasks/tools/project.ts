@@ -93,6 +93,7 @@ export class Project implements AsyncDisposable {
           process.env.PATH,
         ].join(":"),
         TMPDIR: `${folder}/.tmp`,
+        XDG_STATE_HOME: `${folder}/.state`,
         NO_COLOR: "1",
         NEXT_TELEMETRY_DISABLED: "1",
         PM2_HOME: `${folder}/.pm2`,

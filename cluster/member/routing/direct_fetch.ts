@@ -16,6 +16,9 @@ const MAX_HEADER_BYTES = 256 * 1024;
 /** A response up to this size frees its connection even if nobody reads it. */
 const READ_AHEAD_BYTES = 64 * 1024;
 
+/** Without `proxyEnv`, Deno takes proxies from the environment. Its own types lack that option. */
+const POOLING = { keepAlive: true, timeout: IDLE_TIMEOUT_MS, proxyEnv: {} };
+
 /** By scheme and `serverName`, since an agent would reuse a connection that was checked for another IP address. */
 const agents: Record<string, Agent> = {};
 
@@ -111,12 +114,7 @@ function open(message: Message): ClientRequest {
   const http = globalThis.process.getBuiltinModule(
     tls ? "node:https" : "node:http" as "node:https",
   );
-  // Without `proxyEnv`, Deno takes proxies from the environment.
-  const agent = agents[tls ? `https ${tls.serverName ?? ""}` : "http"] ??= new http.Agent({
-    keepAlive: true,
-    timeout: IDLE_TIMEOUT_MS,
-    proxyEnv: {},
-  });
+  const agent = agents[tls ? `https ${tls.serverName ?? ""}` : "http"] ??= new http.Agent(POOLING);
   const headers = framed(message);
   const options = {
     method,
