@@ -7,6 +7,7 @@ import { runInNewContext } from "node:vm";
 import { packAll } from "../member/relay/protocol.ts";
 import { objects } from "../services/objects/mod.ts";
 import { assertRefused, clusterOf } from "./_harness.ts";
+import { MAX_DEPTH } from "./value_forms.ts";
 import { decodeShared, decodeValue, encodeBasicValue, encodeValue, NO_VALUE } from "./values.ts";
 
 const RICH = { at: new Date(5), map: new Map([[1n, new Set([Buffer.from("hi")])]]) };
@@ -168,5 +169,30 @@ describe("values", () => {
     await a.setting("s").set(RICH);
     assertEquals([await b.store("s").get("k"), a.setting("s").value], [RICH, RICH]);
     for (const remote of remotes) assertEquals(await remote.get("k").echo(RICH), RICH);
+  });
+});
+
+describe("the edges of the encoding", () => {
+  it("escapes $bytes only where it is written", () => {
+    const hidden = Object.defineProperty({ at: 1n }, "$bytes", { value: "AA==" });
+    for (const value of [{ at: 1n, $bytes: undefined }, hidden]) {
+      assertEquals(encodeValue(value), encodeValue({ at: 1n }));
+    }
+  });
+
+  it("names a cycle that follows a long text", () => {
+    const value = { text: "x".repeat(200_000), cycle: {} };
+    value.cycle.self = value.cycle;
+    assertThrows(() => encodeValue(value), TypeError, "contain itself");
+  });
+
+  it("counts a set as the two levels that its JSON has", () => {
+    const nested = (count) => count === 0 ? 1 : new Set([nested(count - 1)]);
+    assertEquals(decodeValue(encodeValue(nested(MAX_DEPTH / 2))), nested(MAX_DEPTH / 2));
+    assertThrows(() => encodeValue(nested(MAX_DEPTH / 2 + 1)), TypeError, "levels deep");
+  });
+
+  it("refuses an object that only inherits from arrays", () => {
+    assertThrows(() => encodeValue(Object.create(Array.prototype)), TypeError, "JSON data");
   });
 });
