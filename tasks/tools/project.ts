@@ -94,6 +94,7 @@ export class Project implements AsyncDisposable {
         ].join(":"),
         TMPDIR: `${folder}/.tmp`,
         XDG_STATE_HOME: `${folder}/.state`,
+        NODE_ENV: undefined, // with "test", members save no data and ignore Vite's reloads
         NO_COLOR: "1",
         NEXT_TELEMETRY_DISABLED: "1",
         PM2_HOME: `${folder}/.pm2`,

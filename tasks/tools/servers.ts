@@ -23,19 +23,20 @@ export async function get(port: number, path = "/"): Promise<string> {
   return text;
 }
 
-/** The tutorial's server counts through a crash under `up`, and in two terminals, on each runtime. */
+/** The tutorial's server counts through a crash and Ctrl-C under `up`, and in two terminals, on each runtime. */
 export async function tutorial(project: Project): Promise<void> {
   project.write("app.mts", codeBlock("getting-started.md", "Cluster.join"));
+  let visits = 0;
   for (const runs of [[Deno.execPath(), "run", "-A"], [await runtime("bun")], ["node"]]) {
     const bin = "node_modules/@ck/cluster/cli/bin.mjs";
     const up = project.start([...runs, bin, "up", "app.mts", "--port=0", "--json"]);
     await until(() => /^{.*\n/m.test(up.output));
     const [a, b, c] = JSON.parse(/^{.*/m.exec(up.output)![0]).members;
     await until(() => up.output.match(/^[abc] \| ready/gm)?.length === 3);
-    assertEquals(await get(c.port, "/home"), "visit 1, served by c\n");
+    assertEquals(await get(c.port, "/home"), `visit ${++visits}, served by c\n`);
     process.kill(c.pid, "SIGKILL");
-    assertEquals(await get(a.port, "/home"), "visit 2, served by a\n");
-    assertEquals(await get(b.port, "/home"), "visit 3, served by b\n");
+    assertEquals(await get(a.port, "/home"), `visit ${++visits}, served by a\n`);
+    assertEquals(await get(b.port, "/home"), `visit ${++visits}, served by b\n`);
     const sinceMs = performance.now();
     up.signal("SIGINT"); // as Ctrl-C does
     assertEquals((await up.ended).code, 0);
