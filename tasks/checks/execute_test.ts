@@ -71,6 +71,21 @@ describe("Journal", needs("read", "write", "env"), () => {
     assert(!journal.hasPassedAll({ a: [{ name: "fixed" }], b: [{ name: "new" }] }));
   });
 
+  it("records the current passes of a plan, and forgets one that has failed since", () => {
+    using dir = temporaryDirectory();
+    const [own, record] = ["own", "record"].map((name) => new Journal(`${dir.path}/${name}`));
+    record.append({ name: "broke", failed: 0 });
+    own.append({ name: "broke", failed: 1 });
+    for (const name of ["passed", "unplanned"]) own.append({ name, failed: 0, revision: "abc" });
+    record.replaceByPasses(own, { part: [{ name: "broke" }, { name: "passed" }, { name: "new" }] });
+    const reopened = new Journal(record.folder);
+    assertEquals(
+      ["broke", "passed", "unplanned", "new"].map((name) => reopened.resultOf(name)?.revision),
+      [undefined, "abc", undefined, undefined],
+    );
+    assert(!reopened.hasPassed("broke") && !record.hasPassed("broke"));
+  });
+
   it("adopts only complete passes, and keeps its own failures", () => {
     using dir = temporaryDirectory();
     const [own, other] = ["own", "other"].map((name) => new Journal(`${dir.path}/${name}`));

@@ -1,5 +1,5 @@
 import { createHash } from "node:crypto";
-import { appendFileSync, existsSync, mkdirSync, readFileSync } from "node:fs";
+import { appendFileSync, existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { rootFolder } from "../runtimes.ts";
 import type { JobResult } from "./job.ts";
 import type { Plan } from "./plans.ts";
@@ -58,6 +58,15 @@ export class Journal {
     for (const result of other.#results.values()) {
       const { name, failed, skipped, notices } = result;
       if (!this.#results.has(name) && failed + skipped + notices.length === 0) this.append(result);
+    }
+  }
+
+  /** Replaces all results by another journal's passes of a plan's jobs. */
+  replaceByPasses(other: Journal, plan: Plan): void {
+    this.#results.clear();
+    writeFileSync(this.#file, "");
+    for (const { name } of Object.values(plan).flat()) {
+      if (other.hasPassed(name)) this.append(other.resultOf(name)!);
     }
   }
 

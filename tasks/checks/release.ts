@@ -2,6 +2,7 @@
  * `deno task release:check [PART]…` runs everything that must pass before a release. It leaves out
  * the jobs that have passed for this version number, so it resumes after an interruption or a fix.
  * It also leaves out those that `deno task ci` has passed in full on the same sources.
+ * Commit the passes that it records in `tasks/checks/passes/`, to resume in another checkout.
  * Repeat what a fix can affect with `--again`. The parts are `released`, `static`, `install`,
  * `plain`, `demos`, `interop`, `failures`, `network`, `deno`, `bun`, `node`, `threaded`, `security`,
  * `containers`, `kubernetes`, `windows`, `docs`, `simulation` and `planted`.
@@ -18,6 +19,7 @@ import { createHash } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { RELEASE } from "../../kit/release.ts";
 import { seedOf } from "../checkout.ts";
+import { rootFolder } from "../runtimes.ts";
 import { recordBugSeeds } from "../sim/bug_seeds.ts";
 import { help } from "../usage.ts";
 import { currentCi } from "./ci.ts";
@@ -32,9 +34,17 @@ function plan(): Promise<Plan> {
   return releasePlan(seedOf(createHash("sha256").update(RELEASE).digest("hex")));
 }
 
+/** The passes that are committed, and this checkout's results, which include them. */
+function journals(): { readonly committed: Journal; readonly journal: Journal } {
+  const committed = new Journal(`${rootFolder}tasks/checks/passes/${RELEASE}`);
+  const journal = Journal.of(NAME, RELEASE);
+  journal.adopt(committed);
+  return { committed, journal };
+}
+
 /** The next command that must pass before these sources are published, if any. */
 export async function outstandingCheck(): Promise<string | undefined> {
-  if (!Journal.of(NAME, RELEASE).hasPassedAll(await plan())) return "deno task release:check";
+  if (!journals().journal.hasPassedAll(await plan())) return "deno task release:check";
   const ci = currentCi();
   if (!ci.journal.hasPassedAll(ci.plan)) return "deno task ci --resume";
 }
@@ -42,11 +52,12 @@ export async function outstandingCheck(): Promise<string | undefined> {
 if (import.meta.main) {
   help(import.meta.url);
   Deno.env.set("CI", "true"); // tests then fail, and are not skipped, if a program is missing
-  const journal = Journal.of(NAME, RELEASE);
+  const { committed, journal } = journals();
   journal.adopt(currentCi().journal);
   const parts = await plan();
   const searches = parts["planted"]!.map(({ name }) => ({ name, earlier: journal.resultOf(name) }));
   const code = await runPlan(NAME, parts, { journal, resumes: true });
+  committed.replaceByPasses(journal, parts);
   // The log of an earlier run may name a seed that has been replaced since.
   const logs = searches.filter(({ name, earlier }) => journal.resultOf(name) !== earlier)
     .map(({ name }) => journal.logFileOf(name));
