@@ -38,11 +38,11 @@ const SPELLINGS = [
   "http://127.0.0.1/api/v1/ckit/",
 ].map((prefix) => `${prefix}transport/h1/upload`);
 
-/** Without a secret it is the control, in which the wiretap and the stranger must succeed. */
+/** With `secret: false` it is the control, in which the wiretap and the stranger must succeed. */
 export async function checkDeployment(
   kind: MemberSettings["kind"],
   proxyName: typeof PROXIES[number],
-  secret: string | undefined,
+  secret: string | false,
 ): Promise<string> {
   await using stack = new AsyncDisposableStack();
   const dir = stack.adopt(
@@ -86,12 +86,14 @@ export async function checkDeployment(
       }`,
     );
   }
-  for (const guess of secret ? [undefined, "another secret of some length"] : [undefined]) {
+  for (
+    const guess of secret ? [false, "another secret of some length"] as const : [false] as const
+  ) {
     await using stranger = await spawn(3, { secret: guess, via });
     const isAdmitted = await stranger.call("start").then(() => true, () => false);
-    assertEquals(isAdmitted, secret === undefined, "whether the stranger was admitted");
+    assertEquals(isAdmitted, secret === false, "whether the stranger was admitted");
   }
-  if (secret === undefined) {
+  if (secret === false) {
     await eventually("the wiretap sees the value", () => taps.some((tap) => tap.hasSeenText));
     return "a stranger was admitted, and the value was readable";
   }

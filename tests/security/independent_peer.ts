@@ -2,12 +2,24 @@
 import { assert, assertEquals } from "@std/assert";
 import { Buffer } from "node:buffer";
 import { once } from "node:events";
-import { type AddressInfo, createServer } from "node:net";
-import { SocketConn } from "../../transport/direct/socket_conn.ts";
+import { type AddressInfo, createServer, type Socket } from "node:net";
 import { secured } from "../../transport/rpc/secret.ts";
 import type { Conn, Transport } from "../../transport/transport.ts";
 import { goTool } from "../interop/kinds.ts";
 import { Program } from "../support/program.ts";
+
+/** The bytes of a socket as they are. Every real transport would frame them. */
+function unframed(socket: Socket): Conn {
+  const chunks = socket[Symbol.asyncIterator]();
+  const conn: Partial<Conn> = {
+    read: async () => (await chunks.next()).value,
+    write: (bytes) => Promise.resolve(void socket.write(bytes)),
+    setReadDeadline() {},
+    close: () => Promise.resolve(void socket.end()),
+    abort: () => void socket.destroy(),
+  };
+  return conn as Conn;
+}
 
 /** `role` is that of the Go program. */
 export async function checkIndependentPeer(role: string, cipher: string): Promise<string> {
@@ -27,7 +39,7 @@ export async function checkIndependentPeer(role: string, cipher: string): Promis
   const [socket] = await Promise.race([once(server, "connection"), peer.ended.then(() => [])]);
   server.close();
   assert(socket, peer.err);
-  const raw = new SocketConn(socket, addr);
+  const raw = unframed(socket);
   const base: Partial<Transport> = {
     dial: () => Promise.resolve(raw),
     serve: (handlers) => handlers.connection(raw),

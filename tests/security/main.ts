@@ -4,7 +4,7 @@
  *
  * - `proxy`: each kind of member, mounted on the three runtimes behind Debian's `nginx` and
  *   `haproxy`, admits no stranger, shows no value on the wire and fails no request in a rolling
- *   deploy. The manual's proxy rules must hold. Each `control` shows the opposite without a secret.
+ *   deploy. The manual's proxy rules must hold. Each `control` shows the opposite with `secret: false`.
  * - `memory`: unfinished requests without the secret hold little memory, on every route.
  * - `exit`: an exiting process still announces its exit.
  * - `noise`: the handshake works with an independent implementation, which needs Go.
@@ -32,7 +32,7 @@ for (const name of RUNTIMES) checks.set(`memory ${name}`, () => checkMemory(name
 for (const name of RUNTIMES) checks.set(`exit ${name}`, () => checkAnnouncedExit(name));
 for (const kind of ["Node", "RaftNode", "Cluster"] as const) {
   for (const proxy of PROXIES) {
-    checks.set(`proxy ${kind} ${proxy} control`, () => checkDeployment(kind, proxy, undefined));
+    checks.set(`proxy ${kind} ${proxy} control`, () => checkDeployment(kind, proxy, false));
     checks.set(
       `proxy ${kind} ${proxy} secret`,
       () => checkDeployment(kind, proxy, crypto.randomUUID()),

@@ -17,7 +17,7 @@ export interface MemberSettings {
   /** The advertised address, which may be that of a wiretap. */
   readonly addr: string;
   readonly seeds: readonly string[];
-  readonly secret: string | undefined;
+  readonly secret: string | false;
   /** The text that the member stores. A `Node` has it in its name. */
   readonly value: string;
   readonly dir: string;
@@ -96,7 +96,7 @@ const KINDS: Record<
   },
 
   Cluster({ addr, seeds, secret, value, via }) {
-    const cluster = new Cluster({ advertiseAddr: addr, ...secret && { secret } });
+    const cluster = new Cluster({ advertiseAddr: addr, secret });
     return {
       routes: () => cluster.routes(),
       start: () => cluster.start(via ?? seeds.slice(1)),

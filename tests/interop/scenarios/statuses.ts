@@ -90,7 +90,6 @@ async function askHttp1(check: Check, path: string, type: string): Promise<numbe
       `Host: ${check.to}`,
       `Content-Type: ${type}`,
       "Content-Length: 0",
-      "Connection: close",
       "",
       "",
     ];
