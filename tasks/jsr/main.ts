@@ -92,22 +92,19 @@ async function membership(): Promise<void> {
   await Promise.all(nodes.map((node) => node.end()));
 }
 
-async function counter(code: string): Promise<void> {
+/** @param visits Those of the earlier runs, which `up` has kept. */
+async function counter(code: string, visits: number): Promise<void> {
   project.write("app.mts", code);
   await run(DENO, "check", "app.mts");
   const cli = [...RUN, published("README.md").match(/deno run -A (\S+) up/)![1]!];
-  const up = project.start([...cli, "up", "app.mts", "--port=0", "--json"], {
-    ...env,
-    // A clean stop keeps the counter.
-    XDG_STATE_HOME: Deno.makeTempDirSync({ dir: tempDir }),
-  });
+  const up = project.start([...cli, "up", "app.mts", "--port=0", "--json"], env);
   await until(() => /^{.*\n/m.test(up.output));
   const [a, , c] = JSON.parse(up.output.match(/^{.*/m)![0]).members;
   assertMatch(await run(...cli, "status", "--wait"), /is healthy/);
   for (const { port } of [a, c]) await until(() => get(port, "/missing"));
-  assertEquals(await get(c.port), "visit 1, served by c\n");
+  assertEquals(await get(c.port), `visit ${visits + 1}, served by c\n`);
   Deno.kill(c.pid, "SIGKILL");
-  assertEquals(await get(a.port), "visit 2, served by a\n");
+  assertEquals(await get(a.port), `visit ${visits + 2}, served by a\n`);
   up.signal("SIGINT");
   assertEquals((await up.ended).code, 0);
 }
@@ -116,8 +113,8 @@ const steps = {
   "deno publish": publish,
   "deno add downloads what the manual says": install,
   "the README's two nodes": membership,
-  "the README's counter, under the CLI": () => counter(program("visits")),
-  "the same with a thread": () => counter(withThread(program("visits"))),
+  "the README's counter, under the CLI": () => counter(program("visits"), 0),
+  "the same with a thread": () => counter(withThread(program("visits")), 2),
   "each adapter on the application's own, oldest library": oldestLibraries,
   // The output is not run, so Deno itself stands in for the runtime that it would download.
   "deno compile": () =>
