@@ -73,7 +73,10 @@ export async function adapters(project: Project): Promise<void> {
   assertEquals(await loadsAdapter("@ck/cluster/adapters/keyv"), "true\n");
 }
 
-/** `@keyv/test-suite` passes, with each Keyv instance on the next of five members. */
+/**
+ * `@keyv/test-suite` passes, with each Keyv instance on the next of five members. Its one test that
+ * gives a store two namespaces must be refused, and is repeated with a store for each.
+ */
 export async function keyvSuite(project: Project): Promise<void> {
   project.write(
     "keyv.test.mjs",
@@ -85,9 +88,18 @@ export async function keyvSuite(project: Project): Promise<void> {
     let turn = 0;
     const store = () => keyvStore(members[turn++ % 5]);
     suite(test, Keyv, store);
-    keyvIteratorTests(test, Keyv, store);`,
+    keyvIteratorTests(test, Keyv, store);
+    test.it("iterator() keeps the namespaces of two stores apart", async ({ expect }) => {
+      const both = ["one", "two"].map((namespace) => new Keyv({ store: store(), namespace }));
+      for (const keyv of both) await keyv.set("k", keyv.namespace);
+      for (const keyv of both) {
+        expect(await Array.fromAsync(keyv.iterator())).toEqual([["k", keyv.namespace]]);
+      }
+    });`,
   );
-  assertMatch(await project.run(["vitest", "run", "--testTimeout=30000"]), /42 passed \(42\)/);
+  const output = await project.run(["vitest", "run", "--testTimeout=30000"], 1);
+  assertMatch(output, /1 failed \| 42 passed \(43\)/);
+  assertMatch(output, /FAIL .* from other namespaces\nTypeError: Cannot share a Keyv store/);
 }
 
 /** Fastify's plugin takes the session store: a login reaches every member, outlives one, and expires. */
