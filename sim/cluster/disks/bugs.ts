@@ -52,6 +52,18 @@ export const diskBugs: readonly ClusterBug[] = [
     trips: "stays degraded",
   },
   {
+    ...bug("remedy-unnamed", "A cluster that cannot form again never suggests recover().", [
+      "cluster/coordination/raft/bootstrap_status.ts",
+      "  const slowly = slowAdvice(isEarly, isPod);",
+      "  isEarly = true; const slowly = slowAdvice(isEarly, isPod);",
+    ]),
+    trips: "names no remedy",
+  },
+];
+
+/** Bugs that need two restores in a row, which the random drills almost never produce. */
+export const secondRestoreBugs: readonly ClusterBug[] = [
+  {
     ...bug(
       "later-history-stays",
       "A member never gives in to a majority that was restored again.",
@@ -62,13 +74,5 @@ export const diskBugs: readonly ClusterBug[] = [
       ],
     ),
     trips: "no recovery",
-  },
-  {
-    ...bug("remedy-unnamed", "A cluster that cannot form again never suggests recover().", [
-      "cluster/coordination/raft/bootstrap_status.ts",
-      "  const slowly = slowAdvice(isEarly, isPod);",
-      "  isEarly = true; const slowly = slowAdvice(isEarly, isPod);",
-    ]),
-    trips: "names no remedy",
   },
 ];

@@ -34,7 +34,8 @@ export class Machines implements Workload {
   /** Whether members that start now have `persist` in place of `dir`. */
   persists: boolean = false;
 
-  constructor(world: ClusterWorld) {
+  /** @param coordination Replaces the strategy that the seed draws. */
+  constructor(world: ClusterWorld, coordination?: Machines["coordination"]) {
     this.#world = world;
     this.#volumes = new Map(
       world.slots.map(({ name }) => [name, new Volume(world.streams.named(`disk ${name}`))]),
@@ -43,7 +44,7 @@ export class Machines implements Workload {
     this.#database = new DatabaseModel(world.time, world.random);
     // A lone member switches to `persist`.
     const draw = world.slots.length > 1 ? world.random() : 1;
-    this.coordination = draw < 0.6 ? "raft" : draw < 0.8 ? "etcd" : "postgres";
+    this.coordination = coordination ?? (draw < 0.6 ? "raft" : draw < 0.8 ? "etcd" : "postgres");
     // Without compaction, a log still begins where its member was the only voter.
     this.#snapshotEntries = world.chance(0.5) ? 32 : 1_024;
     this.#segmentBytes = world.chance(0.5) ? 4_096 : 65_536;

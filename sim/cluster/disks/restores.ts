@@ -36,13 +36,34 @@ export function votersOf(process: Process): readonly string[] {
 
 /** Two or three directories are restored, or one of two, while the other members run or are down. */
 export async function restoreSeveral(site: Site): Promise<void> {
-  const { world, pods, machines, older, clients } = site;
+  const { world } = site;
   if (world.chance(0.35)) await shrinkAndGrow(site);
   else if (world.chance(0.6)) await restartAndWrite(site);
   const backups = drawBackups(site);
+  const stopsAll = world.chance(0.75);
+  await restore(site, backups, stopsAll, () =>
+    sometimesDisturbed(site, async () => {
+      await boot(site, world.chance(0.6) ? [...backups.keys()] : []);
+      await restartAgain(site);
+    }));
+}
+
+/**
+ * Stops members, replaces their directories with snapshots, and waits for the cluster to recover.
+ *
+ * @param stopsAll Whether the members that keep their directories stop too.
+ * @param start Starts all stopped members.
+ * @throws {NeedsOperator} If the cluster need not recover by itself, and does not.
+ */
+export async function restore(
+  site: Site,
+  backups: ReadonlyMap<Slot, Backup>,
+  stopsAll: boolean,
+  start: () => Promise<void>,
+): Promise<void> {
+  const { world, pods, machines, older, clients } = site;
   const victims = [...backups.keys()];
   const hasSameMembers = backups.values().every(({ members }) => members === site.members);
-  const stopsAll = world.chance(0.75);
   if (stopsAll) await stopAll(site);
   else await Promise.all(victims.map((slot) => pods.stop(slot, pick(STOPS, world.random))));
   const hasSameVoters = backups.values().every(({ voters }) => `${voters}` === `${site.voters}`);
@@ -60,10 +81,7 @@ export async function restoreSeveral(site: Site): Promise<void> {
   // Otherwise the restored members may be a majority of their own, beside that of the intact ones.
   older.mayBeSplit = !(stopsAll && hasSameMembers && hasSameVoters);
   clients.restart(await storedValues([...world.dataDisks().values()]));
-  await sometimesDisturbed(site, async () => {
-    await boot(site, world.chance(0.6) ? victims : []);
-    await restartAgain(site);
-  });
+  await start();
   const settle = () => site.settle("from several restored directories");
   await settle().catch(async (error) => {
     if (!mustRecover || !await givesUpLaterHistory(site)) throw error;

@@ -12,6 +12,8 @@ import { pick } from "./harms.ts";
 import { NeedsOperator, restoreSeveral } from "./restores.ts";
 import type { Site } from "./site.ts";
 
+type Drill = (site: Site) => Promise<void>;
+
 const ROUNDS = 2;
 const DRILLS = [
   ...[restartOne, restartAll, restartAll, restartAll, deploy, startEmpty],
@@ -23,12 +25,17 @@ const PAIR_DRILLS = [returnLate, restoreSeveral, restoreSeveral];
 const LONE_DRILLS = [switchToPersist, switchToPersist, startEmpty];
 
 /** Runs drills one after another. Each begins with all replicas in sync. */
-export function rounds(site: Site): Workload {
+export function rounds(
+  site: Site,
+  drills: readonly Drill[] = [LONE_DRILLS, PAIR_DRILLS][site.world.slots.length - 1] ?? DRILLS,
+): Workload {
   return {
     finishMs: 600_000,
     async finish() {
       try {
-        for (let round = 0; round < ROUNDS && !site.machines.persists; round++) await play(site);
+        for (let round = 0; round < ROUNDS && !site.machines.persists; round++) {
+          await play(site, drills);
+        }
       } catch (error) {
         if (error instanceof Violation) return error.message;
         if (error instanceof NeedsOperator) return await site.auditFiles();
@@ -39,7 +46,7 @@ export function rounds(site: Site): Workload {
   };
 }
 
-async function play(site: Site): Promise<void> {
+async function play(site: Site, drills: readonly Drill[]): Promise<void> {
   const { world, clients, checks, older, pods } = site;
   const wasExcused = world.excused;
   for (let copies = 0; copies < 2; copies++) {
@@ -48,7 +55,7 @@ async function play(site: Site): Promise<void> {
     await world.wait(1_500 * world.random() ** 2);
   }
   await site.settle("before a drill");
-  const drill = pick([LONE_DRILLS, PAIR_DRILLS][world.slots.length - 1] ?? DRILLS, world.random);
+  const drill = pick(drills, world.random);
   world.report(`drill-${drill.name} with ${site.machines.coordination}()`);
   world.count(`with-${site.machines.coordination}`);
   const startedMs = world.time.nowMs;

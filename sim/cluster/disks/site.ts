@@ -35,9 +35,9 @@ export class Site implements Workload {
   /** The member that bootstrapped the cluster, or was its first controller. */
   #first: Slot | undefined;
 
-  constructor(world: ClusterWorld) {
+  constructor(world: ClusterWorld, machines: Machines = new Machines(world)) {
     this.world = world;
-    this.machines = new Machines(world);
+    this.machines = machines;
     this.pods = new Pods(world, this.machines);
     this.older = new OlderDirectory(world);
     this.clients = new DiskClients(world, this.older);
