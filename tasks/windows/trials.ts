@@ -75,8 +75,9 @@ async function serveAll(start: Start, folder: string): Promise<Program[]> {
 }
 
 async function tutorial(start: Start, runtime: string): Promise<string> {
-  // Under Wine, Bun cannot open a relative path, such as the default of `--dir`.
-  const up = start(CLI, ["up", "app.mts", ...runtime === "bun" ? ["--dir", resolve(".bun")] : []]);
+  // Under Wine, Bun cannot open a relative path, such as the default of `--dir`. Node would find Deno's counter there.
+  const dir = runtime === "deno" ? [] : ["--dir", resolve(`.${runtime}`)];
+  const up = start(CLI, ["up", "app.mts", ...dir]);
   const ready = (times: number): Promise<boolean> =>
     up.waitFor("the copies are ready", () => up.out.match(/^[abc] \| ready/gm)?.length === times);
   await up.writes("out", "are up");
