@@ -65,6 +65,18 @@ describe("etcd()", () => {
   });
 });
 
+// Beside other tests on its event loop, one member could start well before the others.
+it(
+  "the first of the members that start together on etcd gets no partition alone",
+  needsEtcd(),
+  async () => {
+    await using server = await startEtcd();
+    await using members = new Members({ endpoints: server.endpoints });
+    const first = await Promise.race([..."abc"].map((name) => members.join(name)));
+    assert(first.partitions.every(({ replicas }) => replicas.length >= 2));
+  },
+);
+
 describe("a cluster on a real etcd", needsEtcd(), () => {
   const test = sideBySide();
   let shared: Promise<TestEtcd> | undefined;
@@ -100,11 +112,6 @@ describe("a cluster on a real etcd", needsEtcd(), () => {
       const { reason } = await assertRejects(() => members.join("c", {}, wrong), ClusterError);
       assertEquals(reason, "etcdRefused");
     }
-  });
-
-  it("assigns no partition to the first of the members that start together alone", async (members) => {
-    const first = await Promise.race([..."abc"].map((name) => members.join(name)));
-    assert(first.partitions.every(({ replicas }) => replicas.length >= 2));
   });
 
   it("waits for a second member if minClusterSize announces it", async (members) => {
