@@ -188,7 +188,10 @@ describe("the edges of the encoding", () => {
 
   it("counts a set as the two levels that its JSON has", () => {
     const nested = (count) => count === 0 ? 1 : new Set([nested(count - 1)]);
-    assertEquals(decodeValue(encodeValue(nested(MAX_DEPTH / 2))), nested(MAX_DEPTH / 2));
+    // Bun takes exponential time to compare nested sets.
+    let part = decodeValue(encodeValue(nested(MAX_DEPTH / 2))), count = 0;
+    for (; part instanceof Set && part.size === 1; count++) [part] = part;
+    assertEquals([count, part], [MAX_DEPTH / 2, 1]);
     assertThrows(() => encodeValue(nested(MAX_DEPTH / 2 + 1)), TypeError, "levels deep");
   });
 
