@@ -59,8 +59,10 @@ export const TRIALS: Readonly<Record<string, Trial>> = {
     await deployment.write();
   },
   async "persist: the database crashes with all members"(deployment) {
+    // With fewer copies than before, health would stay degraded.
+    const { length } = deployment.copies;
     await Promise.all([deployment.server.stop("SIGQUIT"), deployment.end("SIGKILL")]);
-    await Promise.all([deployment.server.start(), deployment.start(2)]);
+    await Promise.all([deployment.server.start(), deployment.start(length)]);
   },
   async "persist: transactions end with unknown outcomes"(deployment) {
     for (let round = 0; round < 8; round++, await delay(100)) {
