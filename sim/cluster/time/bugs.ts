@@ -27,4 +27,9 @@ export const clockBugs: readonly ClusterBug[] = [
     'choose("earliest", lowMs)',
     'choose("earliest", ownMs)',
   ]),
+  bug("peers-not-awaited", "A member that gets its lease before its peers votes alone at once.", [
+    VOTE,
+    "if (asked === 0) return members <= 1;",
+    "if (asked === 0) return true;",
+  ]),
 ].map((one) => ({ ...one, trips: " ms; it began at " }));

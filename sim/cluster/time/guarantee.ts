@@ -30,6 +30,8 @@ interface Knowledge {
   /** The time of `sleptMs`. */
   sinceMs: number;
   wasInformed: boolean;
+  /** The start of its last wait for peers, with `ClockFaults.sleptMs` then. */
+  wait?: { readonly sinceMs: number; readonly sleptMs: number };
   readonly lapses: Lapse[];
 }
 
@@ -92,7 +94,7 @@ export class TimeGuarantee {
     const { time: { nowMs }, living } = this.#world;
     const { state, sim, strategy, addr } = process;
     const { sleptMs } = this.#clocks;
-    const known = this.#knowledge.get(process) ??
+    const known: Knowledge = this.#knowledge.get(process) ??
       {
         minorityMs: nowMs,
         unleasedMs: nowMs,
@@ -129,8 +131,12 @@ export class TimeGuarantee {
     const seemsAsleep = state.members.length === 1 && errorMsOf(process) > 0;
     const needsNoMajority = known.sleptMs === sleptMs && !seemsAsleep && errorsMs.length < half &&
       (known.status === "informed" || isEarliestRight);
-    const awaitsPeers = peers.length === 0 && state.members.length > 1 &&
+    // A suspend during the wait does not prolong it, or a clock that keeps jumping would stall all calls.
+    const hasSleptInWait = known.wait !== undefined && known.wait.sleptMs !== sleptMs &&
+      known.unleasedMs - known.wait.sinceMs < 2 * TIMES.leaseMs;
+    const awaitsPeers = peers.length === 0 && state.members.length > 1 && !hasSleptInWait &&
       nowMs - known.unleasedMs < TIMES.leaseMs / 2;
+    if (awaitsPeers) known.wait = { sinceMs: known.unleasedMs, sleptMs };
     const mayErr = hadThree
       ? right <= half && !awaitsPeers && !needsNoMajority
       : errorsMs.length > 0;
