@@ -14,6 +14,15 @@ import { Members } from "./commands/up_processes.ts";
 /** After this long, a timer or socket counts as having kept `up` alive. */
 const HANG_MS = 15_000;
 
+/** Ports for three copies. Those that `up` finds for 0 are ephemeral, so a busy machine may reuse one first. */
+async function portOptions() {
+  for (let tries = 0; tries < 100; tries++) {
+    const ports = await freePorts(6);
+    if (ports[5] === ports[0] + 5) return [`--port=${ports[0]}`, `--app-port=${ports[3]}`];
+  }
+  throw new Error("Cannot find six consecutive free ports");
+}
+
 describe("up", needs("posix", "net", "run", "read", "write", "env", "sys"), () => {
   it("starts three processes, which the other commands find with their secret, and ends them", {
     timeout: 150_000,
@@ -78,7 +87,8 @@ describe("up", needs("posix", "net", "run", "read", "write", "env", "sys"), () =
     const folder = mkdtempSync(`${tmpdir()}/cli-`);
     const app = fileURLToPath(new URL("./testdata/app_main.ts", import.meta.url));
     const visit = async (count, CK_DIR = "") => {
-      const args = ["up", app, "--port=0", "--app-port=0", `--dir=${folder}`, "--json"];
+      const ports = CK_DIR ? ["--port=0", "--app-port=0"] : await portOptions();
+      const args = ["up", app, ...ports, `--dir=${folder}`, "--json"];
       await using up = startCommand([...args, `--members=${count}`], { cwd: ".", env: { CK_DIR } });
       await up.writes("out", "\n");
       const [{ port }] = JSON.parse(up.out).members;
@@ -120,7 +130,7 @@ describe("up", needs("posix", "net", "run", "read", "write", "env", "sys"), () =
     const place = { cwd: mkdtempSync(`${tmpdir()}/cli-`) };
     const app = fileURLToPath(new URL("./testdata/app_main.ts", import.meta.url));
     // Deno looks for its import map from the working directory on.
-    const args = ["up", app, "--port=0", "--app-port=0", `--dir=${place.cwd}`, "--json"];
+    const args = ["up", app, ...await portOptions(), `--dir=${place.cwd}`, "--json"];
     const up = startCommand([...args, "--", "--greeting"], { cwd: "." });
     try {
       await up.writes("out", "\n");

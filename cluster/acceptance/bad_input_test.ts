@@ -5,6 +5,7 @@ import { MAX_PROTOCOL } from "../coordination/core/levels.ts";
 import { MESSAGES } from "../coordination/codec.ts";
 import { Streams } from "../../kit/pure/prng.ts";
 import { filesOn } from "../../raft/wal/_harness_files.ts";
+import { Machine } from "../../raft/wal/_harness_store.ts";
 import { SimDisk } from "../../sim/disk/disk.ts";
 import { Protocols } from "../../transport/protocols/protocols.ts";
 import { Cluster } from "../cluster.ts";
@@ -16,6 +17,27 @@ import { JsonRpc } from "../../transport/rpc/json/json_rpc.ts";
 import { secured } from "../../transport/rpc/secret.ts";
 import { SimProcess } from "../coordination/memory/process.ts";
 import { addrOf, assertSays, ledBy, Machines } from "./_harness.ts";
+
+/** A member's directory, whose lock and log run in virtual time. The log's turns take `turnMs`. */
+function storageOn(disk: SimDisk, name: string, { time }: Machines, turnMs = 0): DiskStorage {
+  const { clock } = new SimProcess(time);
+  const random = new Streams(1).named("storage");
+  return new DiskStorage({
+    directory: name,
+    name,
+    clusterName: "default",
+    files: filesOn(disk),
+    log: {
+      now: clock.now,
+      processes: new Machine(),
+      environment: {
+        defer: (act) => void clock.setTimer(turnMs, act),
+        setTimer: clock.setTimer,
+        randomBytes: (length) => Uint8Array.from({ length }, () => 256 * random()),
+      },
+    },
+  });
+}
 
 /** A program on machine z that speaks to the controller. */
 function outsider(machines: Machines) {
@@ -156,19 +178,9 @@ describe("bad input", () => {
     const machines = new Machines({ disk: true, seeds: [addrOf("a")] });
     const disk = new SimDisk(new Streams(1).named("disk"));
     const start = () =>
-      machines.start("a", {
-        onFault: () => {},
-        raft: {
-          stores: new DiskStorage({
-            directory: "a",
-            name: "a",
-            clusterName: "default",
-            files: filesOn(disk),
-          }),
-        },
-      });
+      machines.start("a", { onFault: () => {}, raft: { stores: storageOn(disk, "a", machines) } });
     const a = start();
-    await machines.time.during(a.started); // alone, as locking the directory takes real time
+    await machines.time.during(a.started);
     const [b] = [machines.start("b"), machines.start("c")];
     await machines.advance(5_000);
     const shown = disk.read(disk.names.find((name) => name.endsWith("state.json"))!);
@@ -187,30 +199,32 @@ describe("bad input", () => {
     assertEquals(again.cluster.setting("kept").value, 1);
   });
 
-  it("a member that cannot store what its vote needs names its disk", async () => {
-    const machines = new Machines({ disk: true, seeds: [addrOf("a")] });
-    const disk = new SimDisk(new Streams(1).named("disk"));
-    await machines.time.during(machines.start("a").started);
-    const options = { directory: "b", name: "b", clusterName: "default", files: filesOn(disk) };
-    disk.fault = ({ type, file }) =>
-      type === "write" && file.includes("members.json") ? "ENOSPC" : undefined;
-    machines.start("c");
-    const start = async () => {
-      const stores = new DiskStorage(options);
-      const identity = await stores.open(); // first, as locking the directory takes real time
-      stores.open = () => Promise.resolve(identity);
-      machines.start("b", { raft: { stores } });
-      await machines.advance(15_000);
-    };
-    await start();
-    await machines.time.during(machines.of("b").cluster.close());
-    machines.kill("b");
-    await start();
-    assertSays(machines.of("b"), /cannot vote, as its disk takes no writes.*ENOSPC/);
-    disk.fault = () => undefined;
-    await machines.advance(20_000);
-    machines.assertOneCluster("abc");
-  });
+  // The log's speed decides whether the restarted member gets a session before it reports.
+  for (const turnMs of [0, 1, 3, 10, 30, 100]) {
+    it(`a member that cannot store what its vote needs names its disk (${turnMs} ms a turn)`, async () => {
+      const machines = new Machines({ disk: true, seeds: [addrOf("a")] });
+      const disk = new SimDisk(new Streams(1).named("disk"));
+      await machines.time.during(machines.start("a").started);
+      disk.fault = ({ type, file }) =>
+        type === "write" && file.includes("members.json") ? "ENOSPC" : undefined;
+      machines.start("c");
+      const start = async () => {
+        machines.start("b", { raft: { stores: storageOn(disk, "b", machines, turnMs) } });
+        await machines.advance(15_000);
+      };
+      await start();
+      await machines.time.during(machines.of("b").cluster.close());
+      machines.kill("b");
+      await start();
+      assertSays(machines.of("b"), /cannot vote, as its disk takes no writes.*ENOSPC/);
+      const { log, cluster: { health: { reasons } } } = machines.of("b");
+      assertEquals([...log, ...reasons].filter((line) => line.includes("firewall")), []);
+      assertEquals(reasons, [...new Set(reasons)]);
+      disk.fault = () => undefined;
+      await machines.advance(20_000);
+      machines.assertOneCluster("abc");
+    });
+  }
 });
 
 describe("options of Cluster", () => {

@@ -45,6 +45,8 @@ export interface SessionOptions extends StrategyOptions {
   readonly oldPeers: OldPeers;
   /** Whether the member may have a session in its present cluster. @default {it may} */
   readonly mayRenew?: () => boolean;
+  /** Cause and remedy, while the member's disk keeps it from receiving the cluster's state. */
+  readonly diskProblem?: () => string | undefined;
   /** Called when the controller makes a renewal wait, as for an earlier process's session. */
   readonly waits?: () => void;
   readonly controller: Pick<RaftControllerClient, "request" | "requestAt">;
@@ -200,7 +202,8 @@ export class SessionRenewal {
       if (isStale) {
         const { addr } = this.#options.profile();
         this.#reportFault(
-          `${STALE_STATE}: check that the others can connect to ${addr} (a firewall, or CK_ADVERTISE), and then the MTU on the path`,
+          this.#options.diskProblem?.() ??
+            `${STALE_STATE}: check that the others can connect to ${addr} (a firewall, or CK_ADVERTISE), and then the MTU on the path`,
         );
       }
     } else if (this.holdsLease) this.#renewIn(timing.retryMs); // keep the lease across an election

@@ -164,7 +164,9 @@ export class RaftStrategy extends SessionStrategy implements Strategy {
     const mayRenew = () => this.#guard.isActive && this.#historyGuard.waiting === undefined;
     const shared = { ...options, timing, identity, oldPeers };
     const waits = () => this.#departure.endFormerSession();
-    this.sessions = new MemberSession({ ...shared, turns, controller, fault, mayRenew, waits });
+    const diskProblem = () => identity.group?.disk.problem;
+    const callbacks = { fault, mayRenew, waits, diskProblem };
+    this.sessions = new MemberSession({ ...shared, turns, controller, ...callbacks });
     this.#departure = new Departure({ ...shared, controller, sessions: this.sessions }, this);
     const { renewal } = this.sessions;
     this.#guard = new GenerationGuard({
@@ -217,7 +219,7 @@ export class RaftStrategy extends SessionStrategy implements Strategy {
       quorumExpiresMs: () => this.#quorumExpiresMs,
       retired: () =>
         this.#migrationWait ?? this.#guard.waiting ?? this.#historyGuard.waiting ??
-          this.#historyGuard.abstaining ?? identity.group?.disk.problem,
+          this.#historyGuard.abstaining ?? diskProblem(),
       hint: (addr) => this.#controller.hint(addr),
       denied: (error) => this.sessions.refuse(error),
     });
@@ -282,7 +284,8 @@ export class RaftStrategy extends SessionStrategy implements Strategy {
   get waiting(): readonly string[] {
     // The driver names the disk only while this member has no session.
     const disk = this.#identity.group?.disk.problem ?? [];
-    return [...new Set([this.#bootstrapDriver.waiting, this.#cohort.waiting, disk].flat())];
+    const reasons = new Set([this.#bootstrapDriver.waiting, this.#cohort.waiting, disk].flat());
+    return [...reasons].filter((reason) => reason !== this.refusal);
   }
 
   get #migrationWait(): string | undefined {
