@@ -1,14 +1,14 @@
 /**
  * `deno task bench:requests [deno|bun|node] [--seconds N] [--tolerance FRACTION]… [--warmup SECONDS] [--release NAME]…`: a Hono route that reads a session,
  * counts a rate limit of 100 and reads a cached value, on three copies of the built package that share a secret. It compares the
- * default limiter, `confirm: "leader"` and each tolerance (0.1 by default), also of each `--release`, with the same route on one `redis-server`
+ * default limiter, `confirm: "leader"` and each tolerance (0.1 by default), and the default limiter of each `--release`, with the same route on one `redis-server`
  * without replicas or persistence.
  *
  * Visitors make a few requests and go. It prints the requests a second of 60 connections with 300 and with 30,000 visitors at a time,
  * and the median latency of 12 slow connections while each copy renders half of the time, in blocks of 20 ms.
  *
- * The sides warm up for 6 s each, and then take turns of `--seconds`, 2 by default. Each figure is the median of three rounds. A
- * run takes about two minutes.
+ * The sides warm up for 15 s each, and then take turns of `--seconds`, 2 by default. Each figure is the median of three rounds. A
+ * run takes about three minutes.
  *
  * @module
  */
@@ -46,7 +46,7 @@ const { values, positionals } = parseOrExit(ACTION, () =>
       seconds: { type: "string", default: "2" },
       tolerance: { type: "string", multiple: true, default: ["0.1"] },
       release: { type: "string", multiple: true, default: [] },
-      warmup: { type: "string", default: "6" },
+      warmup: { type: "string", default: "15" },
     },
   }));
 const [name = "deno", ...rest] = positionals;
@@ -133,11 +133,10 @@ async function latency({ request, render, few }: Side): Promise<number> {
 
 const redis = cleanup.use(await startRedis());
 const starts: Record<string, Promise<Side>> = {};
-for (const [release, project] of [["", current] as const, ...releases]) {
-  for (const [title, options] of Object.entries(limiters)) {
-    starts[`${release} ${title}`.trim()] = start({ LIMITER: JSON.stringify(options) }, project);
-  }
+for (const [title, options] of Object.entries(limiters)) {
+  starts[title] = start({ LIMITER: JSON.stringify(options) });
 }
+for (const [release, project] of releases) starts[release] = start({ LIMITER: "{}" }, project);
 starts["Redis"] = start({ REDIS_URL: `redis://127.0.0.1:${redis.port}` });
 const sides = await startedTogether(starts);
 const titles = Object.keys(sides);
