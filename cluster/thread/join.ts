@@ -8,6 +8,7 @@ import { memberVariable } from "../../kit/environment.ts";
 import { assertBoolean, assertRange } from "../../kit/pure/arguments.ts";
 import { checkClientTls } from "../../transport/tls/credentials.ts";
 import { CREATE_LIFECYCLE, type CreateLifecycle } from "../member_lifecycle.ts";
+import type { ClusterReader } from "../member/cluster_access.ts";
 import type { ResolvedOptions } from "../member/resolved_options.ts";
 import { warnAboutEnvironment } from "../start/options/environment_warnings.ts";
 import { seedsOf } from "../start/options/option_checks.ts";
@@ -55,7 +56,7 @@ export function withThread(
   return { ...own, advertiseAddr: own.advertiseAddr || ":1", [CREATE_LIFECYCLE]: create };
 }
 
-export async function joinWithThread<C extends Joining>(
+export async function joinWithThread<C extends Joining & ClusterReader>(
   facade: Facade<C>,
   options: JoinSettings,
 ): Promise<C> {

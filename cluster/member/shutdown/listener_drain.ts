@@ -11,7 +11,7 @@ import type { CloseOptions, DrainContext } from "./request_drain.ts";
 
 /** A load balancer gets this long after the signal to notice that the member is not ready. */
 const LINGER_MS = 2_000;
-/** After this long without a request, it is taken to have noticed. */
+/** A listener without a request for this long is quiet. */
 const QUIET_MS = 250;
 const POLL_MS = 20;
 
@@ -30,6 +30,8 @@ export interface ListenerDrainOptions {
   readonly isMounted: boolean;
   /** Whether a load balancer may still send requests. */
   readonly lingers: boolean;
+  /** Whether it gets all its time even if the listeners are quiet, as they are in light traffic. */
+  readonly isBalanced: () => boolean;
   readonly drainTimeoutMs: number;
 }
 
@@ -39,7 +41,7 @@ export interface ListenerDrainOptions {
  */
 export async function closeWithListeners(
   close: (drain: CloseOptions["drain"]) => Promise<void>,
-  { isMounted, lingers, drainTimeoutMs }: ListenerDrainOptions,
+  { isMounted, lingers, isBalanced, drainTimeoutMs }: ListenerDrainOptions,
 ): Promise<void> {
   if (openListeners.size === 0) return await close(undefined);
   const clock = systemClock();
@@ -53,7 +55,9 @@ export async function closeWithListeners(
 
   const linger = async (requests: SharedRequests): Promise<void> => {
     const untilMs = startMs + Math.min(LINGER_MS, drainTimeoutMs / 4);
-    for (let count = 0; count !== requests.count && clock.now() < untilMs;) {
+    const isUsed = openListeners.values().some(({ count }) => count > 0);
+    for (let count = 0; clock.now() < untilMs;) {
+      if (count === requests.count && !(isUsed && isBalanced())) return;
       count = requests.count;
       await pause(clock, QUIET_MS);
     }

@@ -1,5 +1,5 @@
 // @ts-nocheck: test code
-import { assertEquals, assertMatch } from "@std/assert";
+import { assertEquals, assertGreaterOrEqual, assertMatch } from "@std/assert";
 import { connect } from "node:net";
 import { describe, it } from "node:test";
 import { needs } from "../../../tests/_needs.ts";
@@ -63,6 +63,17 @@ describe("a signal", needs("posix", "net", "run", "read", "write", "env", "sys")
     await stopUnderOrders([b, c], { isMounted: true });
   });
 
+  it("gives a load balancer its 2 s under light traffic too", SLOW, async () => {
+    await using seed = await start(["mounted"]);
+    for (const mode of ["joined", "thread", "mounted"]) {
+      await using program = await start([mode, seed.addr]);
+      await eventually("it is ready", async () => /true$/.test(await program.send("GET /ready")));
+      const startMs = performance.now();
+      await program.end("SIGTERM", 60_000);
+      assertGreaterOrEqual(performance.now() - startMs, 2_000, mode);
+    }
+  });
+
   it("cuts a request off after drainTimeoutMs", SLOW, async () => {
     await using program = await start(["joined"], { DRAIN_TIMEOUT_MS: "400" });
     await program.order();
@@ -84,13 +95,13 @@ describe("closeWithListeners()", needs("net"), () => {
   const respond = () => new Response(null, { status: 204 });
 
   /** A member whose handoff and last stages end when the test says. */
-  function closingMember({ isMounted = false, needsServer = false } = {}) {
+  function closingMember({ isMounted = false, needsServer = false, isBalanced } = {}) {
     const [handoff, drained, rest] = [0, 1, 2].map(() => Promise.withResolvers());
     const closed = closeWithListeners(async (drain) => {
       await handoff.promise;
       drained.resolve(await drain({ needsServer }));
       await rest.promise;
-    }, { isMounted, lingers: false, drainTimeoutMs: 60_000 });
+    }, { isMounted, lingers: isBalanced !== undefined, isBalanced, drainTimeoutMs: 60_000 });
     return {
       handOff: handoff.resolve,
       drained: drained.promise,
@@ -140,6 +151,17 @@ describe("closeWithListeners()", needs("net"), () => {
       await member.end();
     },
   );
+
+  it("stops waiting for a load balancer once it has no other member", SLOW, async () => {
+    await using listener = await listen({ fetch: respond });
+    await statusOf(listener);
+    const answers = [true, false, true];
+    const member = closingMember({ isBalanced: () => answers.shift() });
+    member.handOff();
+    await member.drained;
+    assertEquals([answers, await statusOf(listener)], [[true], "refused"]);
+    await member.end();
+  });
 
   it("keeps a port open for peers that need the member", SLOW, async () => {
     await using shared = await listen({ fetch: respond });

@@ -5,7 +5,7 @@
  */
 import { isatty } from "node:tty";
 import { keepAliveDuring } from "../../../kit/keep_alive.ts";
-import type { Closable } from "../../member/cluster_access.ts";
+import type { Closable, ClusterReader } from "../../member/cluster_access.ts";
 import { backendOf } from "../../coordination/coordination.ts";
 import type { State } from "../../coordination/core/state.ts";
 import type { MemberEngine } from "../../member/runtime_context.ts";
@@ -44,14 +44,14 @@ export interface SignalOptions {
  * @returns A function that removes the listeners.
  */
 export function closeOnSignals(
-  cluster: Closable,
+  cluster: Closable & Pick<ClusterReader, "health" | "members">,
   { drainTimeoutMs, mounted }: SignalOptions,
 ): () => void {
   const { process } = globalThis;
   const { onStart, savesData } = internalsOf(cluster, "close");
   const force = new AbortController();
   let first:
-    | { readonly awaitsPeer: boolean; readonly isCtrlC: boolean }
+    | { readonly awaitsPeer: boolean; readonly isCtrlC: boolean; readonly awaitsBalancer: boolean }
     | undefined;
   /** The signal that ends the process once the member has closed. */
   let fatal: NodeJS.Signals | undefined;
@@ -80,6 +80,8 @@ export function closeOnSignals(
       fatal === undefined ? closeMember(undefined) : closeWithListeners(closeMember, {
         isMounted: mounted !== undefined,
         lingers: !first!.isCtrlC,
+        isBalanced: () =>
+          first!.awaitsBalancer && cluster.members.some(({ live, self }) => live && !self),
         drainTimeoutMs,
       }),
     ).then(end, end);
@@ -96,7 +98,9 @@ export function closeOnSignals(
       // Decided now: members that get the signal together are not restarting.
       const awaitsPeer = !isCtrlC && !savesData() && runtime !== undefined &&
         expectsRestartingPeer(runtime);
-      first = { awaitsPeer, isCtrlC };
+      // After pm2's SIGINT or a watcher's SIGTERM, this wait would leave no time to save the data.
+      const awaitsBalancer = signal === "SIGTERM" && !savesData() && cluster.health.ready;
+      first = { awaitsPeer, isCtrlC, awaitsBalancer };
       internalsOf(cluster, "close").signalled(signal);
       if (kind !== "handled") fatal = signal;
       if (kind === "handled" && runtime?.local.session) {

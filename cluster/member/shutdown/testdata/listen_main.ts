@@ -40,7 +40,7 @@ if (mode === "mounted" || mode === "handles") {
   await member.start(seeds);
 } else {
   for (let left = mode === "several" ? 2 : 1; left > 0; left--) {
-    const seeds = members.map(({ self }) => self.addr);
+    seeds.push(...members.map(({ self }) => self.addr));
     const thread = mode === "thread";
     members.push(await Cluster.join({ ...options(), listen: "127.0.0.1:0", seeds, thread }));
   }
