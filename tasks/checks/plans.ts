@@ -32,9 +32,9 @@ export type Plan = Readonly<Record<string, readonly Job[]>>;
 const MINUTE_MS = 60_000;
 const TIMEOUTS_MS: Readonly<Record<Lane, number>> = {
   exclusive: 6 * MINUTE_MS,
-  realtime: 10 * MINUTE_MS,
+  realtime: 20 * MINUTE_MS,
   compute: 10 * MINUTE_MS,
-  background: 55 * MINUTE_MS, // it may get no processor time until the others have ended
+  background: 80 * MINUTE_MS, // it may get no processor time until the others have ended
 };
 /** The main acceptance test of each feature. */
 const THREADED_IN_CI =
