@@ -27,6 +27,8 @@ import { systemClock } from "../kit/clock.ts";
 import type { ClusterOptions } from "./options.ts";
 
 const SMALL = { partitions: 6 };
+/** With more, a slow machine delays the renewal of leases, and reports members as down. */
+const TESTS_AT_ONCE = 4;
 
 const namesOf = (members: Cluster["members"]) => members.map(({ name }) => name);
 const led = (one: Cluster) => one.partitions.filter(({ leader }) => leader?.self).length;
@@ -49,7 +51,7 @@ describe("Cluster with gossip()", () => {
 
 describe("Cluster with etcd()", needsEtcd(), () => {
   let etcd: Promise<TestEtcd> | undefined;
-  const it = sideBySide();
+  const it = sideBySide(TESTS_AT_ONCE);
   const test: It = (name, test) =>
     it(name, async () => {
       const { endpoints } = await (etcd ??= startEtcd());
@@ -65,7 +67,7 @@ describe("Cluster with etcd()", needsEtcd(), () => {
 
 describe("Cluster with postgres(), through PgBouncer", needsPostgres(), () => {
   let server: Promise<TestPostgres> | undefined;
-  const it = sideBySide();
+  const it = sideBySide(TESTS_AT_ONCE);
   const test: It = (name, test) =>
     it(name, async () => {
       const started = await (server ??= startPostgres());

@@ -1,6 +1,7 @@
 // @ts-nocheck: test code
 import { assert, assertEquals } from "@std/assert";
 import { readdirSync, readFileSync } from "node:fs";
+import { sep } from "node:path";
 import { describe, it } from "node:test";
 import { needs } from "./_needs.ts";
 
@@ -21,7 +22,8 @@ describe("the control plane", needs("read"), () => {
   it("gates behaviour by hasFeature(), and never by a protocol level's number", () => {
     const bare = /\blevel(Of\(.*\))? ([<>]=?|[=!]==) (\d|[A-Z_]+\b)|const \w+_LEVEL = \d/;
     const offenders = MODULES.flatMap((module) =>
-      readdirSync(new URL(module, ROOT), { recursive: true }).map((name) => `${module}/${name}`)
+      readdirSync(new URL(module, ROOT), { recursive: true })
+        .map((name) => `${module}/${name.replaceAll(sep, "/")}`)
     ).filter((file) =>
       /(?<!_test)\.ts$/.test(file) && bare.test(readFileSync(new URL(file, ROOT), "utf8"))
     );

@@ -4,10 +4,12 @@ import { once } from "node:events";
 import { connect, createServer } from "node:net";
 import { describe, it } from "node:test";
 import { needs } from "../../tests/_needs.ts";
-import { nextTurn } from "./next_turn.ts";
+import { hasSlowTurns, nextTurn } from "./next_turn.ts";
 
 describe("nextTurn", () => {
   it("keeps the order of calls, and runs microtasks between them", async () => {
+    // After a slow turn of an earlier test's member, calls share one timer for a moment.
+    while (hasSlowTurns()) await new Promise(nextTurn);
     const order = [];
     nextTurn(() => {
       order.push("first");

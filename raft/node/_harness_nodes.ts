@@ -166,6 +166,8 @@ export class Group {
       heartbeatIntervalMs: 10,
       electionTimeoutMs: 100,
       clock: this.time,
+      // In a busy process, the default waits for a real timer, which virtual time would overtake.
+      defer: (act) => void setImmediate(act),
       random: seeded(this.#seed++),
       transportLimits: { minBackoffMs: 5, maxBackoffMs: 20 },
       ...rest,

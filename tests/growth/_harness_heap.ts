@@ -9,6 +9,8 @@ const PROGRAM_TYPES = ["object", "closure"];
 const POOLED = ["ArrayBuffer", "Buffer", "Entry"];
 /** An RPC connection abbreviates up to 1,024 names that it has carried, in these two tables. */
 const SYMBOL_TABLES = ["sent", "received"];
+/** V8 holds these weakly, but Node's snapshot does not mark the edges so. */
+const STRING_TABLE = "(Internalized strings)";
 
 /**
  * Counts what this process can still reach. Unlike `heapUsed`, that is exact.
@@ -25,7 +27,7 @@ export async function heapCensus(pattern?: RegExp): Promise<Uint8Array> {
     for (let node = 0, at = 0; node < nodes.length; node += width) {
       for (const end = at + 3 * nodes[node + 4]; at < end; at += 3) {
         const type = meta.edge_types[0][edges[at]];
-        if (type !== "weak") {
+        if (type !== "weak" && nameOf(node) !== STRING_TABLE) {
           visit(node, edges[at + 2], type === "property" && strings[edges[at + 1]]);
         }
       }

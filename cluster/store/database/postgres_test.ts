@@ -3,10 +3,10 @@ import { assert, assertEquals, assertMatch, assertRejects, assertThrows } from "
 import { randomBytes } from "node:crypto";
 import { mkdtemp, readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
-import { after, describe, it } from "node:test";
+import { after, describe, it, it as test } from "node:test";
 import { rateLimitStore } from "../../../adapters/rate-limit.ts";
 import { internalsOf } from "../../member/internals.ts";
-import { eventually, sideBySide } from "../../coordination/etcd/client/_harness.ts";
+import { eventually } from "../../coordination/etcd/client/_harness.ts";
 import { Members, settled } from "../../coordination/external/_harness.ts";
 import { needsPostgres, sharedPool, startPostgres } from "../../coordination/postgres/_harness.ts";
 import { PostgresKeyValue, PostgresStorage } from "../../coordination/postgres/mod.ts";
@@ -70,12 +70,12 @@ describe("postgres({ persist })", () => {
   });
 });
 
+// Side by side, these would block each other's event loop for a lease, and use nearly all connections.
 describe("persistence in a real PostgreSQL", needsPostgres(), () => {
-  const test = sideBySide();
   let shared, tables = 0;
   after(async () => await (await shared)?.close());
   const it = (name, run) =>
-    test(name, async () => {
+    test(name, { timeout: 180_000 }, async () => {
       const server = await (shared ??= startPostgres());
       const [pool, table] = [await server.pool(), `t${++tables}`];
       await using members = new Members({ pool, table, persist: true }, postgres);
@@ -192,7 +192,7 @@ describe("persistence in a real PostgreSQL", needsPostgres(), () => {
         compact: () => (storage.clear(), storage.append("all")),
         read: () => storage.entries().toArray(),
       })).get("k");
-    // The other tests share this event loop, and an object's call fails if its lease lapses.
+    // The appends block the event loop, and an object's call fails if its lease lapses.
     const lease = { leaseMs: 10_000 };
     const a = await join("a", { partitions: 1 }, lease);
     const log = logOf(a);
@@ -491,7 +491,6 @@ describe("persistence in a real PostgreSQL", needsPostgres(), () => {
   });
 });
 
-// It blocks the event loop, so it does not run beside the others.
 it("PostgreSQL keeps the largest value and the largest item", needsPostgres(), async () => {
   await using server = await startPostgres();
   const pool = await server.pool();

@@ -210,14 +210,19 @@ function run(program: string, args: readonly string[]): Promise<string> {
   );
 }
 
-/** An `it` whose tests all run during the first one: they mostly wait for leases. */
-export function sideBySide(): (name: string, run: () => Promise<void>) => void {
+/** An `it` whose tests all run during the first one, `atOnce` at a time: they mostly wait for leases. */
+export function sideBySide(
+  atOnce: number = Infinity,
+): (name: string, run: () => Promise<void>) => void {
   const runs: (() => Promise<void>)[] = [];
-  let running: readonly Promise<void>[] | undefined;
+  const running: Promise<void>[] = [];
   return (name, run) => {
     const at = runs.push(run) - 1;
     it(name, { timeout: 180_000 }, async () => {
-      await Promise.allSettled(running ??= runs.map((one) => one()));
+      for (const one of runs.slice(running.length)) {
+        running.push(running[running.length - atOnce]?.then(one, one) ?? one());
+      }
+      await Promise.allSettled(running);
       await running[at];
     });
   };
