@@ -141,9 +141,7 @@ async function readEra(era: string, { members, boxes, written }: Fixture): Promi
   for (const [key, value] of [...ENTRIES, deleted]) {
     assertEquals(await store.get(key), value, `entry ${era} ${key}`);
   }
-  for (const one of members) {
-    assertEquals(new Map(await Array.fromAsync(one.store(era).entries())), ENTRIES);
-  }
+  for (const one of members) assertEquals(await entriesInSync(one, era), ENTRIES);
   for (const [name, value] of [...VALUES, deleted]) {
     for (const one of members) assertEquals(one.setting(`${era} ${name}`).value, value);
     assertEquals(await box.one(name), value, `object ${era} ${name}`);
@@ -153,6 +151,21 @@ async function readEra(era: string, { members, boxes, written }: Fixture): Promi
   assertEquals(await box.lines(), [...LINES, "next"]);
   const token = await exclusive(members[0], era, ({ token }) => String(token));
   assert(BigInt(token) > BigInt(written.tokens[era]!), `the token of lock ${era} did not grow`);
+}
+
+/**
+ * The result of the first scan during which all replicas were in sync. A member that starts 3 s after
+ * a leader misses its deadline, and `entries()` omits those partitions until it is promoted again.
+ */
+async function entriesInSync(member: Cluster, store: string): Promise<Map<string, unknown>> {
+  let entries: [string, unknown][] = [];
+  await eventually("all replicas are in sync during a scan", async () => {
+    const { partitions } = member;
+    entries = await Array.fromAsync(member.store(store).entries());
+    return member.partitions === partitions &&
+      partitions.every(({ replicas }) => replicas.length === NAMES.length);
+  });
+  return new Map(entries);
 }
 
 async function resumeJob(era: string, { members, written }: Fixture): Promise<void> {
