@@ -222,17 +222,25 @@ describe("getOrSet", () => {
 });
 
 describe("a store's handle", () => {
-  it("reads its member's own writes from a follower", async () => {
+  async function followerStore() {
     const { members } = await clusterOf("abc");
-    const store = members.find((member) => !member.isLeader("k")).store("s");
-    const read = async () => [
-      await store.get("k", { from: "nearest" }),
-      await Array.fromAsync(store.entries()),
-    ];
+    return members.find((member) => !member.isLeader("k")).store("s");
+  }
+
+  it("reads its own writes from a follower", async () => {
+    const store = await followerStore();
     await store.set("k", 1);
-    assertEquals(await read(), [1, [["k", 1]]]);
+    assertEquals(await store.get("k", { from: "nearest" }), 1);
     await store.delete("k");
-    assertEquals(await read(), [undefined, []]);
+    assertEquals(await store.get("k", { from: "nearest" }), undefined);
+  });
+
+  it("scans its member's own writes on a follower", memberOnly("replicas"), async () => {
+    const store = await followerStore();
+    await store.set("k", 1);
+    assertEquals(await Array.fromAsync(store.entries()), [["k", 1]]);
+    await store.delete("k");
+    assertEquals(await Array.fromAsync(store.entries()), []);
   });
 
   it("yields a led entry only after its pending write", async () => {
