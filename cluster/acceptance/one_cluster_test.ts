@@ -78,6 +78,16 @@ describe("a member that is its own only seed", () => {
       assertEquals([a.cluster.setting("mode").value, a.cluster.health.status], [1, "healthy"]);
     });
 
+    it(`ends its leaderships as it leaves a second cluster, of ${where}`, async () => {
+      const machines = await withOnlySeed(names);
+      const a = await restartApart(machines, { thread });
+      await machines.within(1_000, () => a.cluster.leadership(0) !== undefined);
+      const { signal } = a.cluster.leadership(0);
+      machines.split();
+      await machines.within(5_000, () => a.log.some((line) => line.includes("is rejoining")));
+      assert(signal.aborted);
+    });
+
     it(`refuses calls if it has written beside the first cluster, of ${where}`, async () => {
       const machines = await withOnlySeed(names);
       const a = await restartApart(machines, { thread, onFault() {} });

@@ -103,7 +103,11 @@ export class RuntimeDriver {
 
   sessionChanged(): void {
     const runtime = this.runtime;
-    if (runtime.strategy.session === 0) this.isCurrent = false;
+    if (runtime.strategy.session === 0) {
+      this.isCurrent = false;
+      // A session in another cluster can begin within this lease, and would revive its leaderships.
+      runtime.leaderships.update(runtime.state);
+    }
     runtime.application?.publish();
     this.#applyLatest();
     if (!this.isCurrent) return;
