@@ -34,6 +34,7 @@ export const REGRESSION_SEEDS: Readonly<Record<string, readonly number[]>> = {
   postgres: [424416, 424621],
   recovery: [112, 880001, 8000061, 270468711, 741527830],
   rollback: [149, 215, 241, 413767, 414633, 929389844, 1018980698],
+  starts: [71954925],
   store: [9906097, 1000855637],
   threads: [41, 9112098, 382448681],
   workers: [157392167, 32130123],
