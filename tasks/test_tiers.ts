@@ -59,6 +59,10 @@ const LONG: readonly RegExp[] = [
   /^gossip\/(swim\/tests\/core_(exchanges|hostile)|scuttlebutt\/tests\/exchange)_test/,
   /\/queues\/api\/(batches|controls|idle|silent_workers|suspects)_test/,
   /(\/procedures\/loads|\/jobs\/api\/exclusive|^sim\/linearizability\/check)_test/,
+  /^cluster\/store\/wal\/(directories|histories|restored_voters)_test/,
+  /^cluster\/(acceptance\/(addresses|first_writes|overload|superseded)|thread\/bridge\/bridge)_test/,
+  /\/(objects\/tests\/bursts|collections\/api\/availability|jobs\/engine\/(cron|disposal))_test/,
+  /^(sim\/campaign\/agreement\/targets|raft\/node\/raft_node_user_code)_test/,
 ];
 
 /** Whether a plain `deno test` runs a test file. */

@@ -13,18 +13,14 @@ import "../bench/raft/results_test.ts";
 import "../bench/slices_test.ts";
 import "../cli/help_test.ts";
 import "../cli/reading_test.ts";
-import "../cluster/acceptance/addresses_test.ts";
 import "../cluster/acceptance/background_errors_test.ts";
 import "../cluster/acceptance/callbacks_test.ts";
 import "../cluster/acceptance/exits_test.ts";
-import "../cluster/acceptance/first_writes_test.ts";
 import "../cluster/acceptance/hooks_test.ts";
 import "../cluster/acceptance/migration_test.ts";
 import "../cluster/acceptance/one_cluster_test.ts";
 import "../cluster/acceptance/other_strategy_test.ts";
-import "../cluster/acceptance/overload_test.ts";
 import "../cluster/acceptance/starting_member_test.ts";
-import "../cluster/acceptance/superseded_test.ts";
 import "../cluster/client/data/link_test.ts";
 import "../cluster/client/data/pin_test.ts";
 import "../cluster/client/data/session_test.ts";
@@ -136,7 +132,6 @@ import "../cluster/services/channels/core/backlogs_test.ts";
 import "../cluster/services/channels/core/turns_test.ts";
 import "../cluster/services/channels/engine/outbox_test.ts";
 import "../cluster/services/channels/engine/wire_test.ts";
-import "../cluster/services/collections/api/availability_test.ts";
 import "../cluster/services/collections/api/collections_test.ts";
 import "../cluster/services/collections/api/drain_test.ts";
 import "../cluster/services/collections/core/partition_test.ts";
@@ -159,9 +154,7 @@ import "../cluster/services/jobs/core/schedule_test.ts";
 import "../cluster/services/jobs/core/ticket_leases_test.ts";
 import "../cluster/services/jobs/engine/bounds_test.ts";
 import "../cluster/services/jobs/engine/codec_test.ts";
-import "../cluster/services/jobs/engine/cron_test.ts";
 import "../cluster/services/jobs/engine/database_load_test.ts";
-import "../cluster/services/jobs/engine/disposal_test.ts";
 import "../cluster/services/jobs/lock_handle_test.ts";
 import "../cluster/services/objects/owner/activation_limit_test.ts";
 import "../cluster/services/objects/owner/gateway_connection_test.ts";
@@ -170,7 +163,6 @@ import "../cluster/services/objects/owner/socket_query_test.ts";
 import "../cluster/services/objects/owner/sorted_names_test.ts";
 import "../cluster/services/objects/tests/alarm_bursts_test.ts";
 import "../cluster/services/objects/tests/appended_names_test.ts";
-import "../cluster/services/objects/tests/bursts_test.ts";
 import "../cluster/services/objects/tests/busy_moves_test.ts";
 import "../cluster/services/objects/tests/context_test.ts";
 import "../cluster/services/objects/tests/errors_test.ts";
@@ -277,11 +269,7 @@ import "../cluster/store/table/spare_buffers_test.ts";
 import "../cluster/store/update_test.ts";
 import "../cluster/store/value_forms_test.ts";
 import "../cluster/store/values_test.ts";
-import "../cluster/store/wal/directories_test.ts";
-import "../cluster/store/wal/histories_test.ts";
-import "../cluster/store/wal/restored_voters_test.ts";
 import "../cluster/thread/application/preloads_test.ts";
-import "../cluster/thread/bridge/bridge_test.ts";
 import "../cluster/thread/edge_cases_test.ts";
 import "../cluster/thread/read_cache_test.ts";
 import "../cluster/thread/state_patch_test.ts";
@@ -451,7 +439,6 @@ import "../raft/node/raft_node_state_machine_test.ts";
 import "../raft/node/raft_node_storage_test.ts";
 import "../raft/node/raft_node_streams_test.ts";
 import "../raft/node/raft_node_test.ts";
-import "../raft/node/raft_node_user_code_test.ts";
 import "../raft/raft_metrics_test.ts";
 import "../raft/recover_cluster_test.ts";
 import "../raft/snapshot/memory_snapshot_store_test.ts";
@@ -477,7 +464,6 @@ import "../shard/options_test.ts";
 import "../shard/sharder_test.ts";
 import "../shard/unknown_options_test.ts";
 import "../shard/vectors_test.ts";
-import "../sim/campaign/agreement/targets_test.ts";
 import "../sim/charts/charts_test.ts";
 import "../sim/disk/disk_test.ts";
 import "../sim/invariants_test.ts";
@@ -576,11 +562,13 @@ for (
     "cli/tls_test.ts",
     "cli/token_test.ts",
     "cli/up_test.ts",
+    "cluster/acceptance/addresses_test.ts",
     "cluster/acceptance/bad_input_test.ts",
     "cluster/acceptance/bootstrap_test.ts",
     "cluster/acceptance/events_test.ts",
     "cluster/acceptance/failed_member_test.ts",
     "cluster/acceptance/failed_process_test.ts",
+    "cluster/acceptance/first_writes_test.ts",
     "cluster/acceptance/gone_members_test.ts",
     "cluster/acceptance/gossip_test.ts",
     "cluster/acceptance/join_test.ts",
@@ -588,6 +576,7 @@ for (
     "cluster/acceptance/membership_test.ts",
     "cluster/acceptance/messages_test.ts",
     "cluster/acceptance/moves_test.ts",
+    "cluster/acceptance/overload_test.ts",
     "cluster/acceptance/partial_failures_test.ts",
     "cluster/acceptance/probation_test.ts",
     "cluster/acceptance/process_test.ts",
@@ -595,6 +584,7 @@ for (
     "cluster/acceptance/rebalance_delay_test.ts",
     "cluster/acceptance/secret_rotation_test.ts",
     "cluster/acceptance/shortfall_test.ts",
+    "cluster/acceptance/superseded_test.ts",
     "cluster/acceptance/survivors_test.ts",
     "cluster/client/browser_test.ts",
     "cluster/client/call_test.ts",
@@ -646,6 +636,7 @@ for (
     "cluster/services/channels/api/faults_test.ts",
     "cluster/services/channels/api/sockets_test.ts",
     "cluster/services/channels/client/channel_test.ts",
+    "cluster/services/collections/api/availability_test.ts",
     "cluster/services/collections/api/durability_test.ts",
     "cluster/services/collections/api/histories_test.ts",
     "cluster/services/collections/api/redis_test.ts",
@@ -656,7 +647,10 @@ for (
     "cluster/services/jobs/api/lock_failover_test.ts",
     "cluster/services/jobs/api/once_test.ts",
     "cluster/services/jobs/client/locks_test.ts",
+    "cluster/services/jobs/engine/cron_test.ts",
+    "cluster/services/jobs/engine/disposal_test.ts",
     "cluster/services/objects/tests/alarms_test.ts",
+    "cluster/services/objects/tests/bursts_test.ts",
     "cluster/services/objects/tests/guarantees_test.ts",
     "cluster/services/objects/tests/lifecycle_test.ts",
     "cluster/services/objects/tests/member_test.ts",
@@ -693,14 +687,18 @@ for (
     "cluster/store/server/snapshot_transfer_test.ts",
     "cluster/store/table/table_test.ts",
     "cluster/store/wal/batch_body_test.ts",
+    "cluster/store/wal/directories_test.ts",
+    "cluster/store/wal/histories_test.ts",
     "cluster/store/wal/hung_disk_test.ts",
     "cluster/store/wal/journal_test.ts",
     "cluster/store/wal/restart_test.ts",
+    "cluster/store/wal/restored_voters_test.ts",
     "cluster/store/wal/rollback_test.ts",
     "cluster/store/wal/short_log_test.ts",
     "cluster/store/wire/methods_test.ts",
     "cluster/strategies_test.ts",
     "cluster/thread/blocked_test.ts",
+    "cluster/thread/bridge/bridge_test.ts",
     "cluster/thread/processes_test.ts",
     "cluster/thread/surroundings_test.ts",
     "dashboard/browser_test.ts",
@@ -737,6 +735,7 @@ for (
     "raft/node/raft_node_disk_test.ts",
     "raft/node/raft_node_http2_test.ts",
     "raft/node/raft_node_tls_test.ts",
+    "raft/node/raft_node_user_code_test.ts",
     "raft/snapshot/file_snapshot_store_test.ts",
     "raft/snapshot/order_test.ts",
     "raft/wal/crash_test.ts",
@@ -747,6 +746,7 @@ for (
     "shard/hash/kernel_test.ts",
     "shard/movement_laws_test.ts",
     "shard/plain_kernel_test.ts",
+    "sim/campaign/agreement/targets_test.ts",
     "sim/campaign/campaign_test.ts",
     "sim/campaign/churn_test.ts",
     "sim/campaign/determinism_test.ts",
