@@ -5,7 +5,7 @@ import { assert, assertEquals } from "@std/assert";
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { eventually } from "../../support/program.ts";
 import { ENTRIES, LINES, VALUES } from "./cluster_values.ts";
-import { closeAll, type Members, NAMES, range, startMembers } from "./members.ts";
+import { awaitHealthy, closeAll, type Members, NAMES, range, startMembers } from "./members.ts";
 
 /** Everything is written twice: before the snapshots and after them. */
 const ERAS = ["snapshot", "log"];
@@ -13,6 +13,7 @@ const ALARM_MS = Date.UTC(2100, 0, 1);
 const EVERY_SECOND = "* * * * * *";
 /** Per member, enough for a Raft snapshot. */
 const SETTING_CHANGES = 350;
+const MAX_SCANS = 10;
 
 /** The contents of `written.json`. */
 interface Written {
@@ -158,14 +159,12 @@ async function readEra(era: string, { members, boxes, written }: Fixture): Promi
  * a leader misses its deadline, and `entries()` omits those partitions until it is promoted again.
  */
 async function entriesInSync(member: Cluster, store: string): Promise<Map<string, unknown>> {
-  let entries: [string, unknown][] = [];
-  await eventually("all replicas are in sync during a scan", async () => {
+  for (let scans = 1;; scans++) {
+    await awaitHealthy([member]);
     const { partitions } = member;
-    entries = await Array.fromAsync(member.store(store).entries());
-    return member.partitions === partitions &&
-      partitions.every(({ replicas }) => replicas.length === NAMES.length);
-  });
-  return new Map(entries);
+    const entries = await Array.fromAsync(member.store(store).entries());
+    if (member.partitions === partitions || scans === MAX_SCANS) return new Map(entries);
+  }
 }
 
 async function resumeJob(era: string, { members, written }: Fixture): Promise<void> {
